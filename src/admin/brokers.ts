@@ -40,7 +40,7 @@ const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => 
 
 /**
  * The moves that empty a broker, without the partitions in `givenUp`. `obstacle` says why some replicas cannot move;
- * with `fewerReplicas`, that is only so for the last replica of a partition.
+ * with `fewerReplicas`, only the last replica of a partition can be such an obstacle.
  */
 export function drainPlan(
   facts: BalanceFacts,

@@ -122,7 +122,7 @@ function noPosition(text: string): InvalidValue {
   );
 }
 
-/** A time as Unix milliseconds or as text; -1 is for none. */
+/** A time as Unix milliseconds or as text; -1 means none. */
 export const timestamp: Schema<Long> = either("Unix milliseconds or a time such as 2026-01-31T12:00:00Z", [
   long({ minimum: NO_TIMESTAMP }),
   {

@@ -1,4 +1,4 @@
-/** Finds the transactions that are open for long, and the partitions where committed reads wait for them. */
+/** Finds long-running transactions, and the partitions where they block committed reads. */
 
 import { describeTransaction, isOpen, listTransactions, openIn } from "../client/admin/transactions.ts";
 import type { Cluster } from "../client/cluster.ts";
@@ -17,7 +17,7 @@ const MAX_DESCRIBED = 100;
 export interface BlockedPartition extends TopicPartition {
   /** The last stable offset. */
   readonly offset: number;
-  /** The number of offsets from there to the high watermark. */
+  /** The number of offsets from the last stable offset to the high watermark. */
   readonly waiting: number;
 }
 
@@ -60,7 +60,7 @@ export async function openTransactions(
     .filter(({ producerId, startMs }) =>
       nowMs - startMs > HANGING_MS && !found.some((one) => one.producerId === producerId)
     );
-  // Producers choose their timestamps, so a silent one may have begun just now.
+  // Producers choose their timestamps, so a transaction that looks idle may have just begun.
   const known = silent.length === 0 ? [] : await listTransactions(cluster, { openForMs: -1 });
   for (const { producerId, startMs } of silent) {
     if (known.some((one) => one.producerId === producerId)) continue;
@@ -71,7 +71,7 @@ export async function openTransactions(
 
 /** The partitions whose last stable offset is below the high watermark, with the producer of that transaction. */
 async function blockedPartitions(cluster: Cluster, places: readonly TopicPartition[]) {
-  // In this order, because new records move both: then nothing looks blocked by mistake.
+  // New records advance both offsets. Reading them in this order ensures that no partition looks blocked by mistake.
   const ends = await reachableOffsets(cluster, places, LATEST);
   const stable = await reachableOffsets(cluster, places, LATEST, "read_committed");
   const held = places.filter((one) => (stable.get(keyOf(one)) ?? Infinity) < (ends.get(keyOf(one)) ?? 0))

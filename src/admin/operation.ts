@@ -24,10 +24,10 @@ export interface Caller {
   noteChange(): void;
 }
 
-/** The caller where the brokers check the rights, or where there are no ACLs. */
+/** The caller to use when the brokers check the rights, or when there are no ACLs. */
 export const anybody: Caller = { has: () => true, demand: () => {}, noteChange: () => {} };
 
-/** A failure that the operation found itself; those of brokers are `BrokerError`s. */
+/** A failure that the operation detected itself; failures from brokers are `BrokerError`s. */
 export class OperationError extends Error {
   override readonly name = "OperationError";
   readonly kind: "invalid" | "forbidden" | "missing" | "conflict";
@@ -62,8 +62,8 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   /** Whether this input only asks for a preview. */
   isDryRun?(input: ShapeOf<Fields>): boolean;
   /**
-   * The slowest party that it waits for, because a waiting request delays all later ones of its connection. By default
-   * "broker" for GET and "controller" for changes.
+   * The slowest party that the operation waits for. This matters because a waiting request delays all later requests on
+   * its connection. By default "broker" for GET and "controller" for changes.
    */
   readonly waitsFor?: "broker" | "coordinator" | "controller";
   run(cluster: Cluster, input: ShapeOf<Fields>, caller: Caller): Promise<NoInfer<Output>>;

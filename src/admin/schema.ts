@@ -1,19 +1,20 @@
 /**
  * Schemas of inputs and outputs: one declaration parses and validates a value, describes it in the OpenAPI document
- * (JSON Schema 2020-12) and has a TypeScript type. Valid values cost no more than the new objects; the path of an
- * error is only built when there is one.
+ * (JSON Schema 2020-12) and has a TypeScript type. A valid value costs only its new objects; the error path is built
+ * only when there is an error.
  *
- * Why not a library: the route that creates topics was tried with @hono/zod-openapi 1.6. It would save about 200 of the
- * 600 lines here and in openapi.ts, adds 400 kB to the executable, and takes 47 ms of processor time to load where these
- * take 4. It rounds integers of 64 bits, refuses other spellings of a field (`num_partitions`), and says "expected
- * number, received string" where we name the value and its bounds. Each of these needs code of ours around it.
+ * Why not a library: the route that creates topics was tried with @hono/zod-openapi 1.6. The library would save about
+ * 200 of the 600 lines here and in openapi.ts, but adds 400 kB to the executable, and takes 47 ms of processor time to
+ * load, compared with 4 ms for these files. It rounds 64-bit integers, rejects other spellings of a field
+ * (`num_partitions`), and says "expected number, received string" where we name the value and its bounds. Each of these
+ * problems needs our own workaround.
  */
 
 import { UsageError } from "../core/errors.ts";
 import { isFields, longOf, plainNumber, printExact } from "../core/text/exact_json.ts";
 import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../core/bytes/long.ts";
 
-/** A JSON Schema, as far as it is used here. */
+/** The subset of JSON Schema that is used here. */
 export type JsonSchema = { readonly [keyword: string | symbol]: unknown };
 
 /** Any JSON value. */
@@ -24,7 +25,7 @@ export interface Schema<T> {
   readonly json: JsonSchema;
   /** The value, with defaults for missing fields. Throws {@link InvalidValue}. */
   read(value: unknown): T;
-  /** The value of text in a path or a query. Throws {@link InvalidValue}. */
+  /** Parses text from a path or a query. Throws {@link InvalidValue}. */
   parse?(text: string): T;
 }
 
@@ -36,13 +37,13 @@ export class InvalidValue extends Error {
   override readonly name = "InvalidValue";
   #path: (string | number)[] = [];
 
-  /** The same fault, seen from the object or list around it. */
+  /** The same error, relative to the enclosing object or list. */
   inside(key: string | number): this {
     this.#path.unshift(key);
     return this;
   }
 
-  /** Where it is: a JSON Pointer (RFC 6901), empty for the whole value. */
+  /** The location of the error: a JSON Pointer (RFC 6901), empty for the whole value. */
   get pointer(): string {
     return this.#path.map((key) => `/${String(key).replaceAll("~", "~0").replaceAll("/", "~1")}`).join("");
   }
@@ -69,7 +70,7 @@ function scalar<T>(
   wanted: string,
   { accept, parse }: {
     readonly accept: (value: unknown) => T | undefined;
-    /** The value that text in a path or a query stands for; left out where that is the text. */
+    /** Converts text from a path or a query to a value; omitted when the value is the text itself. */
     readonly parse?: (text: string) => unknown;
   },
 ): Schema<T> {
@@ -258,12 +259,12 @@ function readAt<T>(key: string | number, schema: Schema<T>, value: unknown): T {
   }
 }
 
-/** A field that may be left out, or that has a value then. */
+/** A field that may be omitted, with or without a default value. */
 export interface OptionalSchema<T> extends Schema<T> {
   readonly isOptional: true;
 }
 
-/** May be left out: it is undefined then, and not sent as null. */
+/** An optional field: when omitted, it is undefined and is not sent as null. */
 export function optional<T>(schema: Schema<T>): OptionalSchema<T | undefined> {
   return {
     ...schema,
@@ -272,7 +273,7 @@ export function optional<T>(schema: Schema<T>): OptionalSchema<T | undefined> {
   };
 }
 
-/** May be left out: it has a value then. */
+/** An optional field with a default value. */
 export function withDefault<T extends Json>(schema: Schema<T>, value: T): OptionalSchema<T> {
   return {
     ...schema,
@@ -299,9 +300,9 @@ export function struct<F extends Shape>(
   fields: F,
   options: {
     readonly description?: string;
-    /** Other names under which a field is taken. */
+    /** Alternative names that are accepted for a field. */
     readonly aliases?: Readonly<Record<string, keyof F & string>>;
-    /** Of these fields, one at least is there. */
+    /** At least one of these fields is required. */
     readonly atLeastOne?: readonly (keyof F & string)[];
   } = {},
 ): Schema<ShapeOf<F>> & { readonly fields: F } {
@@ -339,13 +340,15 @@ export function struct<F extends Shape>(
 
 const plain = (name: string) => name.replaceAll(/[_-]/g, "").toLowerCase();
 
-/** The name among `names` that differs in capitals and underscores only, as `member_id` does from `memberId`. */
+/** The name among `names` that differs only in case and underscores, as `member_id` does from `memberId`. */
 export function sameName(name: string, names: readonly string[]): string | undefined {
   const wanted = plain(name);
   return names.find((one) => plain(one) === wanted);
 }
 
-/** The fields of an object under their names in the sources. Throws {@link InvalidValue} for unknown fields. */
+/**
+ * The fields of an object, renamed to their names in the source code. Throws {@link InvalidValue} for unknown fields.
+ */
 function respelled(
   given: Readonly<Record<string, unknown>>,
   names: readonly string[],

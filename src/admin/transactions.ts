@@ -9,7 +9,7 @@ import { partitionIndex } from "./fields.ts";
 import { operation, OperationError } from "./operation.ts";
 import { integer, list, long, nullable, oneOf, optional, string, struct } from "./schema.ts";
 
-/** The default of `transaction.max.timeout.ms`: a coordinator has ended every transaction that is silent for longer. */
+/** The default of `transaction.max.timeout.ms`: a coordinator ends every transaction that is idle for longer. */
 const HANGING_AFTER_MS = 900_000;
 
 const transactionalId = string({
@@ -100,7 +100,7 @@ export const abortTransaction = operation({
   needs: [TransactionRight.WRITE],
   input: { transactionalId },
   async run(cluster, { transactionalId }) {
-    // An abort takes over the id, which would create a missing one.
+    // An abort takes over the transactional id, and would create the id if it did not exist.
     await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
   },
 });

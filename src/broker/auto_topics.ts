@@ -45,8 +45,8 @@ interface Refused {
 }
 
 /**
- * The most topics that one metadata request may create. The client is told that the others do not exist, and asks
- * again for those that it needs.
+ * The maximum number of topics that one metadata request may create. The response reports the others as unknown, and
+ * the client requests those that it needs again.
  */
 export const MAX_TOPICS_PER_REQUEST = 1_000;
 /** The most topics, and partitions, in one request to the controller. */
@@ -95,10 +95,10 @@ export class AutoTopics {
   }
 
   /**
-   * Creates the topics that a client asked for, and resolves with error codes as {@link create} does. A client that
-   * asks for a topic right after its deletion may be checking that it is gone. So it is told once that the topic does
-   * not exist, as Kafka does for every topic that it creates. `ask` sends the requests in the client's name, so that
-   * its permissions and quotas apply.
+   * Creates the topics that a client requested, and resolves with error codes as {@link create} does. A client that
+   * requests a topic right after its deletion may be checking that the topic is gone. So the first response reports the
+   * topic as unknown, as Kafka does for every topic that it creates. `ask` sends the requests on behalf of the client,
+   * so that its permissions and quotas apply.
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");
@@ -110,7 +110,7 @@ export class AutoTopics {
     return codes;
   }
 
-  /** Whether a topic was just deleted and no client has been told yet. */
+  /** Whether a topic was just deleted and no response has reported that yet. */
   #isJustDeleted(name: string): boolean {
     const deletedAtMs = this.#deletedAtMs.get(name) ?? -Infinity;
     this.#deletedAtMs.delete(name);

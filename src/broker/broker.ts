@@ -77,7 +77,7 @@ export interface BrokerOptions {
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
   readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
   readonly storeTerms?: LifecycleOptions["storeTerms"];
-  /** The schema registry, for topics that have the schemas of their records checked. */
+  /** The schema registry, for topics that validate the schemas of their records. */
   readonly schemas: () => Promise<RegisteredSchemas>;
 }
 
@@ -94,7 +94,10 @@ export interface BrokerPresence {
   readonly endpoints: readonly EndpointImage[];
   readonly rack: string | null;
   readonly logDirs: readonly Uuid[];
-  /** Whether the broker may register although its id was removed from the cluster: it is new, or was told to join. */
+  /**
+   * Whether the broker may register although its id was removed from the cluster: the broker is new, or was instructed
+   * to join.
+   */
   readonly joins?: boolean;
 }
 
@@ -116,8 +119,8 @@ export class Broker {
   readonly #replication: Replication;
   readonly #parts = new Parts();
   /**
-   * Heartbeats have their own connection. A late one closes it, and other requests on it would be sent again although
-   * the controller may have executed them.
+   * Heartbeats have their own connection. A late heartbeat closes the connection, and other requests on it would be
+   * retried although the controller may have executed them.
    */
   readonly #heartbeats: ControllerChannel;
   #lifecycle: BrokerLifecycle | undefined;
@@ -130,7 +133,7 @@ export class Broker {
   #stopped = false;
   #heardMs = -Infinity;
 
-  /** The parts are made in the order in which they need each other. */
+  /** Creates the parts in dependency order. */
   constructor(options: BrokerOptions) {
     this.#options = options;
     const { platform, config, logger } = options;
@@ -211,7 +214,7 @@ export class Broker {
       shares.coordinator.shards,
       shares.coordinator,
       autoTopics,
-      // The parts above are ready for an image before requests see it.
+      // The parts above apply an image before requests see it.
       { onMetadata: (_, image) => metadata.publish(image), stop: () => metadata.close() },
       shares,
       {
@@ -238,7 +241,7 @@ export class Broker {
         stop: () => this.#damaged.wake(),
       },
       tiering ?? {},
-      // A log that is opened late may have been on its way to another directory.
+      // A log that is opened late may have been in the middle of a move to another directory.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
         // Other brokers may be able to take over new partitions from a full disk.

@@ -14,7 +14,7 @@ export function peerAddress(
   return metadata.endpoint(id, (config.get("inter.broker.listener.name") ?? "").toUpperCase());
 }
 
-/** Where a client reaches a broker: that depends on the listener of the client's connection. */
+/** The address at which a client reaches a broker. It depends on the listener of the client's connection. */
 export function brokerAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
   const { listener, local } = context.connection;
   if (id === broker.nodeId) return broker.advertised.get(listener) ?? local;
@@ -27,8 +27,8 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Whether another broker on this machine should be advertised with the host that the client used to reach this one.
- * That applies when no advertised name is configured, because clients may not know the machine's own name.
+ * Whether another broker on this machine should be advertised with the host that the client used to reach this broker.
+ * This applies when no advertised name is configured, because clients may not know the machine's own name.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

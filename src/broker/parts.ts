@@ -7,7 +7,7 @@ import type { ReplicaEvents } from "./replica/replica_manager.ts";
 
 /** A part handles the events that concern it. */
 export interface Part extends Partial<ReplicaEvents> {
-  /** The logs and roles of this image are in force. */
+  /** Called when the logs and roles of this image are applied. */
   onMetadata?(change: MetadataChange, image: MetadataImage): void;
   stop?(): void;
 }
@@ -33,7 +33,7 @@ export class Parts implements Required<Part> {
     for (const part of this.list.toReversed()) part.stop?.();
   }
 
-  /** An event of a replica. Some include others: a partition that is opened late also takes its role late. */
+  /** An event of a replica. Some events imply others: a partition that is opened late also takes its role late. */
   #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
     return (partition) => {
       for (const name of names) for (const part of this.list) part[name]?.(partition);

@@ -8,7 +8,7 @@ import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 
 export interface PeersParts {
   readonly connection: ClientConnectionOptions;
-  /** Where a broker listens for the others; null while that is not known. */
+  /** The inter-broker address of a broker; null while it is unknown. */
   readonly address: (id: NodeId) => Address | null;
   /** The epoch of a broker's registration, which changes with each process. */
   readonly epoch: (id: NodeId) => number;
@@ -29,7 +29,9 @@ export class Peers {
     this.#parts = parts;
   }
 
-  /** Sends a request to a broker and resolves with its response. Rejects with `NetworkError` when there is none. */
+  /**
+   * Sends a request to a broker and resolves with its response. Rejects with `NetworkError` when no response arrives.
+   */
   async send<A extends Api>(
     id: NodeId,
     api: A,

@@ -1,7 +1,4 @@
-/**
- * The tree of commands. A command's module is loaded when it is asked for, so that `sluice --version` does not pay
- * for a broker.
- */
+/** The tree of commands. A command's module is loaded on demand, so that `sluice --version` does not load a broker. */
 
 import type { AnyOperation } from "../admin/operation.ts";
 import { manualPages } from "../manual/pages.ts";

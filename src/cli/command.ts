@@ -1,4 +1,4 @@
-/** A command: its options and arguments, and what runs with them. */
+/** A command: its options and arguments, and the function that runs with them. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Message } from "@optique/core/message";
@@ -8,7 +8,7 @@ import type { CliContext } from "./context.ts";
 type Fields = Readonly<Record<string, Parser>>;
 type NoFields = Record<never, Parser>;
 
-/** What is parsed for some options and arguments. */
+/** The parsed values of some options and arguments. */
 export type ValuesOf<F extends Fields> = { readonly [K in keyof F]: InferValue<F[K]> };
 
 interface Explained {
@@ -25,7 +25,7 @@ interface CommandDefinition<Own extends Fields, More extends Fields, Shared exte
   readonly options?: Own;
   /** Options that have a section of their own on the help page. */
   readonly section?: { readonly title: string; readonly options: More };
-  /** The options that it has in common with others. */
+  /** The options that it shares with other commands. */
   readonly sharedOptions?: Shared;
   /** Resolves with the exit code, or with nothing for DONE. Errors are mapped to exit codes in one place (exit.ts). */
   run(

@@ -21,7 +21,7 @@ export interface Group extends NodeOfTree {
   readonly pages?: readonly ManualPage[];
 }
 
-/** Where the words of a command line lead. */
+/** The command or group that the words of a command line select. */
 export interface Route {
   /** The words that named it, `sluice` first. */
   readonly path: readonly string[];

@@ -10,7 +10,7 @@ export interface CliContext {
   readonly platform: Platform;
   /** The command, such as "sluice topic create". */
   readonly command: string;
-  /** Whether tables have heads in a pipe too. */
+  /** Whether tables have headers in a pipe too. */
   readonly hasHeads?: boolean;
   /** Whether results are printed as JSON. */
   readonly isJson?: boolean;
@@ -40,7 +40,7 @@ export function sayLine(context: CliContext, text: string): Promise<void> {
   return say(context, `${visible(text)}\n`);
 }
 
-/** Prints lines for a person at a terminal, who wants to know that it worked; nothing in a pipe. */
+/** Prints confirmation lines for a user at a terminal; prints nothing in a pipe. */
 export async function tell(context: CliContext, ...lines: readonly string[]): Promise<void> {
   if (context.process.stderr.isTerminal) { for (const line of lines) await sayLine(context, line); }
 }
@@ -58,7 +58,7 @@ export async function complain(context: CliContext, ...errors: readonly string[]
 // deno-lint-ignore no-control-regex
 const STYLES = /(\x1b\[(?:1|2|22|31|32|33|39)m)/;
 
-/** Lines in which nothing but our styles steers a terminal. */
+/** Lines in which our styles are the only terminal control sequences. */
 export function printable(text: string, { isTerminal }: OutputStream): string {
   if (!isTerminal) return visibleLines(text);
   return text.split(STYLES).map((part, index) => index % 2 === 0 ? visibleLines(part) : part).join("");

@@ -1,4 +1,4 @@
-/** The one place where what went wrong becomes a line for the person and an exit code for the script. */
+/** The only place that converts errors to a message for the user and an exit code for scripts. */
 
 import { DecodeError, messageOf, UsageError } from "../core/errors.ts";
 import { visible } from "../core/text/visible.ts";
@@ -66,7 +66,7 @@ const NOT_AUTHORIZED: ReadonlySet<unknown> = new Set([
   ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
 ]);
 
-/** What helps when a broker refuses a user. */
+/** Advice for a user whom a broker rejects. */
 function rightsHint({ code }: Error & { readonly code?: unknown }): string {
   if (!NOT_AUTHORIZED.has(code)) return "";
   return '\nAn administrator can grant permissions with "sluice acl add"; "sluice help security" has examples.';

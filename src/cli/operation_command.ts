@@ -1,4 +1,7 @@
-/** Makes a command of an operation: path fields become arguments, other input fields flags, and the output a table. */
+/**
+ * Builds a command from an operation: path fields become arguments, other input fields become flags, and the output
+ * becomes a table.
+ */
 
 import { text } from "@optique/core/message";
 import type { Parser } from "@optique/core/parser";

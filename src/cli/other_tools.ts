@@ -1,4 +1,4 @@
-/** Words that people know from Kafka's tools, kcat and rpk, in the form that commands here take. */
+/** Translates words that people know from Kafka's tools, kcat and rpk into the form that our commands accept. */
 
 /** Options under another name, with one value. */
 const RENAMED: Readonly<Record<string, string>> = {
@@ -38,13 +38,13 @@ const COMMANDS: Readonly<Record<string, string>> = {
   "kafka-reassign-partitions": "cluster reassign",
 };
 
-/** The command here that does what a command of another tool does; null for unknown ones. */
+/** The Sluice command that corresponds to a command of another tool; null for unknown commands. */
 export function commandLike(word: string): string | null {
   const name = word.replace(/\.(sh|bat)$/, "");
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : null;
 }
 
-/** Names that are words without an option here. */
+/** Options of other tools whose values are positional arguments here. */
 const BARE = new Set(["--topic", "--topics", "-t"]);
 
 /**
@@ -96,7 +96,7 @@ function keysInLines(properties: ReadonlyMap<string, string>): string[] {
   return [];
 }
 
-/** A client property of Kafka or librdkafka as the option that does the same. */
+/** Converts a client property of Kafka or librdkafka to the equivalent option. */
 function property(text: string): string[] {
   const [name = "", value = ""] = text.split(/=(.*)/s);
   const options: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-/** Makes the options structure of a command from the words behind its name. */
+/** Parses the words after a command's name into its options. */
 
 import { formatMessage } from "@optique/core/message";
 import { parseSync } from "@optique/core/parser";

@@ -20,7 +20,7 @@ import { firstOpen } from "./connection/first_open.ts";
 
 /** The known brokers of an earlier client. */
 export interface MetBrokers {
-  /** To check, because another cluster may use these addresses now. */
+  /** Must be checked, because another cluster may use these addresses now. */
   readonly clusterId: string;
   readonly brokers: readonly Address[];
 }
@@ -32,11 +32,11 @@ export interface ClusterOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** Any brokers of the cluster. The first that answers names the others. */
+  /** Any brokers of the cluster. The first broker that responds lists the others. */
   readonly bootstrap: readonly Address[];
-  /** The brokers that an earlier client knew, tried when none of the others answers. */
+  /** The brokers that an earlier client knew; tried when no other broker responds. */
   readonly met?: MetBrokers | null;
-  /** The broker that gets the requests which any broker can answer, as long as it is in the metadata. */
+  /** The preferred broker for requests that any broker can handle, as long as it is in the metadata. */
   readonly nearestBrokerId?: number;
   readonly clientId: string;
   readonly softwareVersion: string;
@@ -81,7 +81,7 @@ export class Cluster {
   readonly #topics: RecentMap<string, TopicMetadata>;
   clusterId: string | null = null;
   controllerId = -1;
-  /** Which of the brokers is asked first. */
+  /** Selects the broker that is tried first. */
   #turn = 0;
   #closed = false;
 
@@ -148,8 +148,8 @@ export class Cluster {
   }
 
   /**
-   * Lets another broker answer the next requests that any broker can answer: the metadata of the last one was outdated,
-   * and will stay so if it has lost the controller.
+   * Switches to another broker for requests that any broker can handle. The metadata of the last broker was stale, and
+   * will stay stale if that broker has lost the controller.
    */
   askAnother(): void {
     this.#turn++;
@@ -177,7 +177,7 @@ export class Cluster {
     return this.#connect(address);
   }
 
-  /** Sends a request to any broker that answers. Throws {@link UnreachableError} when none does in time. */
+  /** Sends a request to any broker that responds. Throws {@link UnreachableError} when none responds in time. */
   sendToAny<A extends Api>(
     api: A,
     request: Encodable<A["request"]>,
@@ -229,7 +229,7 @@ export class Cluster {
     }
   }
 
-  /** Finds the cluster through a broker of an earlier client; false when there is none. */
+  /** Finds the cluster through a broker that an earlier client knew; false when there is none. */
   async #recall(): Promise<boolean> {
     const { met, timers, logger } = this.options;
     if (!met) return false;

@@ -39,7 +39,7 @@ export function topicDeleted(topic: string): BrokerError {
   return new BrokerError(`topic "${topic}"`, code, "the topic no longer exists");
 }
 
-/** Throws {@link BrokerError} when a broker refused. `action` names what it was asked to do. */
+/** Throws {@link BrokerError} when a broker rejected the request. `action` names the requested action. */
 export function mustSucceed(
   action: string,
   answer: { readonly errorCode: number; readonly errorMessage?: string | null },
@@ -55,7 +55,7 @@ export class NotServedError extends NetworkError {
   }
 }
 
-/** Whether the same request may succeed later: no broker answered, or one refused it with a retriable error. */
+/** Whether a retry may succeed: no broker responded, or a broker returned a retriable error. */
 export function isRetriable(error: unknown): boolean {
   return error instanceof UnreachableError || (error instanceof BrokerError && error.retriable);
 }

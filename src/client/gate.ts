@@ -1,4 +1,4 @@
-/** Lets one part of a program wait for news from another. */
+/** Lets one part of a program wait for a notification from another. */
 
 export class Gate {
   #waiting: (() => void)[] = [];

@@ -32,12 +32,14 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
   readonly timeoutMs?: number;
 }
 
-/** The longest back-off, in milliseconds. With longer ones the calls would give up well before `connectTimeoutMs`. */
+/**
+ * The longest back-off, in milliseconds. With a longer back-off the calls would give up well before `connectTimeoutMs`.
+ */
 const MAX_BACKOFF_MS = 500;
 
 /**
- * The results for all places, in their order. Throws `BrokerError` when a leader refuses for good or until the time
- * is over, and `UnreachableError` when one does not answer until then.
+ * The results for all places, in their order. Throws `BrokerError` when a leader returns a permanent error, or keeps
+ * returning errors until the timeout, and `UnreachableError` when a leader does not respond before the timeout.
  */
 export async function askLeaders<Place extends TopicPartition, Result>(
   cluster: Cluster,
@@ -117,7 +119,7 @@ async function askLeader<Place extends TopicPartition, Result>(
   return problem;
 }
 
-/** The places by topic, as requests have them, with what `partitionOf` makes of each. */
+/** Groups the places by topic, as requests need them, and converts each with `partitionOf`. */
 export function requestTopics<Place extends TopicPartition, Partition>(
   places: readonly Place[],
   partitionOf: (place: Place) => Partition,
@@ -126,7 +128,7 @@ export function requestTopics<Place extends TopicPartition, Partition>(
     .map(([name, group]) => ({ name, partitions: group.map(partitionOf) }));
 }
 
-/** The partitions of each topic, for requests that call it `topic`. */
+/** The partitions of each topic, for requests whose field is named `topic`. */
 export function partitionsByTopic(places: readonly TopicPartition[]) {
   return requestTopics(places, ({ partition }) => partition)
     .map(({ name: topic, partitions }) => ({ topic, partitions }));

@@ -1,4 +1,6 @@
-/** Notices deleted topics. A broker may hear of a new topic late, so one response without it proves nothing. */
+/**
+ * Detects deleted topics. A broker may learn about a new topic late, so one response without the topic proves nothing.
+ */
 
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { MetadataResponse } from "../protocol/messages/03_metadata.ts";

@@ -25,8 +25,8 @@ export class StickyPartitioner {
   }
 
   /**
-   * The partition for a record of `bytes` bytes. `usable` are the partitions that have a leader; when there is none,
-   * `count` are all.
+   * The partition for a record of `bytes` bytes. `usable` are the partitions that have a leader; when there are none,
+   * all `count` partitions are used.
    */
   next(bytes: number, usable: readonly number[], count: number): number {
     if (this.#bytesLeft <= 0) {

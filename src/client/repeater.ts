@@ -1,4 +1,4 @@
-/** Repeats a task, such as a heartbeat: one run at a time, each after the pause that the one before has chosen. */
+/** Repeats a task, such as a heartbeat: one run at a time, each after the delay that the previous run has chosen. */
 
 import type { Timer, Timers } from "../platform/platform.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Queries of the stores of a stream application. Requests and responses are records of one topic, which all instances
- * follow. So instances need no port, and the permissions of that topic decide who may ask.
+ * Queries on the stores of a stream application. Requests and responses are records of one topic, which all instances
+ * follow. So instances need no port, and the permissions of that topic decide who may query.
  */
 
 import { encodeUtf8, textOf } from "../core/bytes/bytes.ts";
@@ -15,17 +15,20 @@ import { storeRecords } from "./producer/store_records.ts";
 export const queriesTopic = (applicationId: string) => `${applicationId}-sluice-queries`;
 
 export const MAX_QUERY_ROWS = 10_000;
-/** How long to wait for the missing responses before asking again, in milliseconds. */
+/** How long to wait for the missing responses before resending the request, in milliseconds. */
 const ASK_AGAIN_MS = 1_000;
 
-/** Keys are text: as it is for stores whose keys are text, and JSON for others. */
+/** Keys are given as text: unchanged for stores with text keys, and as JSON for other stores. */
 export interface StoreQuery {
   readonly store: string;
   /** One key; otherwise all keys from `from` to `to`, both included. */
   readonly key?: string | undefined;
   readonly from?: string | undefined;
   readonly to?: string | undefined;
-  /** Only windows that start in this time, sessions that end in it; for a history, `untilMs` is the time to look at. */
+  /**
+   * Selects only windows that start, or sessions that end, in this period. For a history, `untilMs` is the point in
+   * time to query.
+   */
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
   readonly limit: number;
@@ -66,7 +69,7 @@ export class QueryError extends Error {
   }
 }
 
-/** The topic of an application's queries, from its end on. Its long polls need a client of their own. */
+/** The topic of an application's queries, read from its end. Its long polls need their own client. */
 export class QueryChannel {
   readonly #cluster: Cluster;
   readonly #topic: string;
@@ -96,7 +99,7 @@ export class QueryChannel {
     await storeRecords(producer, this.#topic, [record]).finally(() => producer.abort());
   }
 
-  /** The next messages whose keys begin with `prefix`, without those that are no JSON objects. */
+  /** The next messages whose keys begin with `prefix`; messages that are not JSON objects are skipped. */
   async receive(prefix: string, maxWaitMs: number): Promise<[key: string, message: object][]> {
     const fetched = await fetchOnce(this.#cluster, { topic: this.#topic, partition: 0 }, {
       offset: this.#offset,
@@ -180,7 +183,7 @@ function unavailable(applicationId: string, { missing, timeoutMs }: { missing: n
   );
 }
 
-/** A row as JSON. Its key and value stay the text that they are, so that large integers keep their digits. */
+/** A row as JSON. Its key and value keep their original text, so that large integers keep their digits. */
 export function jsonOfRow({ key, value, order: _, ...rest }: PlacedRow): string {
   return `{"key":${key},"value":${value},${JSON.stringify(rest).slice(1)}`;
 }

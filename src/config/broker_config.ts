@@ -32,7 +32,7 @@ export type StaticSettings = ReadonlyMap<string, StaticSetting>;
 /** Dynamic settings by name, as the metadata log has them. */
 export type Overrides = ReadonlyMap<string, string>;
 
-/** Receives the names of changed broker configs, of the broker or of one of its listeners. */
+/** Receives the names of changed broker configs, for the whole broker or for one of its listeners. */
 export type ConfigListener = (changed: readonly BrokerConfigName[], values: BrokerValues) => void;
 
 const none: Overrides = new Map();
@@ -42,7 +42,7 @@ export class BrokerConfig {
   readonly statics: StaticSettings;
   /** Whether this node starts as its own quorum, because no other nodes are configured. */
   readonly isSingleNode: boolean;
-  /** Whether the cluster has no other node: first by the settings, later by the metadata. */
+  /** Whether the cluster has no other node: first according to the settings, later according to the metadata. */
   #isAlone: boolean;
   #clusterDefaults = none;
   #overrides = none;
@@ -118,7 +118,7 @@ export class BrokerConfig {
     return other;
   }
 
-  /** Sets whether the metadata contain no other node, on which some defaults depend. All nodes agree on that. */
+  /** Sets whether this is the only node in the metadata. Some defaults depend on this, and all nodes agree on it. */
   setAlone(isAlone: boolean): void {
     if (this.#isAlone === isAlone) return;
     this.#isAlone = isAlone;

@@ -70,8 +70,8 @@ export class ClientConfig {
   readonly unused: string[] = [];
 
   /**
-   * Takes settings with Kafka's names, the strongest last. Throws {@link UsageError} for invalid values and for a
-   * misspelled name, which could leave a connection unprotected.
+   * Takes settings with Kafka's names, the highest precedence last. Throws {@link UsageError} for invalid values and
+   * for a misspelled name, which could leave a connection unprotected.
    */
   constructor(settings: Iterable<readonly [string, string]>) {
     for (const [name, text] of settings) {

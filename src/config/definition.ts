@@ -21,7 +21,7 @@ export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
 /** The unit of a number; it decides which readable forms (`7d`, `10MiB`) are allowed besides plain numbers. */
 export type Unit = "none" | "ms" | "seconds" | "minutes" | "hours" | "bytes";
 
-/** What a parsed config value can be. */
+/** The possible types of a parsed config value. */
 export type ConfigValue = boolean | number | string | readonly string[] | null;
 
 /** The value of Java's Long.MAX_VALUE, which Kafka's table uses for "no limit". */
@@ -41,13 +41,13 @@ export interface RowOptions {
   readonly orElse?: number;
   /** The texts allowed; for a list, the elements allowed. */
   readonly choices?: readonly string[];
-  /** Whether upper and lower case of `choices` are the same. */
+  /** Whether `choices` are case-insensitive. */
   readonly anyCase?: boolean;
   /** A further check: the error for a value, or null. */
   readonly rule?: (value: ConfigValue) => string | null;
   /** Only for broker configs; read-only when left out. */
   readonly update?: UpdateMode;
-  /** The unit, when the end of the name does not tell it. */
+  /** The unit, when the suffix of the name does not imply it. */
   readonly unit?: Unit;
   /** Whether the config has an effect. Otherwise it is only kept and shown. */
   readonly acts?: true;
@@ -126,7 +126,7 @@ export function text<Value extends string | null>(
   return row<Widened<Value, string>>("string", doc, fallback as Widened<Value, string>, options);
 }
 
-/** A text that is one of a few. */
+/** A text from a fixed set of choices. */
 export function choice<const Choice extends string>(
   doc: string,
   fallback: Choice,
@@ -163,7 +163,7 @@ export function secret(doc: string, options: RowOptions = {}): Definition<string
   return row<string | null>("password", doc, null, options);
 }
 
-/** What the number of a config counts: said in its row, or by the last part of its name, as Kafka's names do. */
+/** The unit of a config's number: given in its row, or by the last part of its name, as in Kafka's names. */
 export function unitOf(name: string, definition: RowOptions): Unit {
   if (definition.unit !== undefined) return definition.unit;
   const last = name.slice(name.lastIndexOf(".") + 1);

@@ -7,7 +7,7 @@ import { formatValue } from "./values.ts";
 const durations = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1000]] as const;
 const sizes = [["GiB", 1024 ** 3], ["MiB", 1024 ** 2], ["KiB", 1024]] as const;
 
-/** A number in the largest unit that it is a whole multiple of; null when that is no shorter. */
+/** A number in the largest unit that divides it evenly; null when the result is not shorter. */
 function inWords(value: number, units: readonly (readonly [string, number])[]): string | null {
   for (const [suffix, size] of units) {
     if (value >= size && value % size === 0) return `${value / size}${suffix}`;
@@ -79,7 +79,7 @@ Sluice accepts these configs of Kafka, keeps them and shows them to clients, but
 names those that are set when it starts.
 `;
 
-/** The reference of all configs as Markdown: those without an effect stand apart from the others. */
+/** The reference of all configs as Markdown; configs without an effect are listed separately. */
 export function configReference(): string {
   const areas = Object.entries<Table>({ Topics: topicTable, ...brokerAreas }).map(([title, table]) =>
     [title, Object.entries(table).filter(([, definition]) => !definition.internal)] as const

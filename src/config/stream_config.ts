@@ -54,7 +54,7 @@ export function isStreamConfig(name: string): boolean {
   return Object.hasOwn(streamTable, bareName(name));
 }
 
-/** Parses those of the settings that are for stream programs. Throws {@link UsageError} for an invalid value. */
+/** Parses the settings that apply to stream programs. Throws {@link UsageError} for an invalid value. */
 export function streamConfigOf(settings: Iterable<readonly [string, string]>): StreamConfig {
   const config: Record<string, unknown> = {};
   for (const [given, text] of settings) {

@@ -1,9 +1,9 @@
 /** Finds the known name that is most similar to a misspelled one. */
 
 /**
- * The edit distance between `a` and `b`: how many letters must be changed, added, removed or swapped with a
- * neighbour; `limit` when it is that or more. Computes only what can stay below the limit, so that different names
- * cost next to nothing.
+ * The edit distance between `a` and `b`: how many letters must be changed, added, removed or swapped with a neighbour,
+ * capped at `limit`. Computes only distances that can stay below the limit, so that very different names cost almost
+ * nothing.
  */
 export function editDistance(a: string, b: string, limit = Infinity): number {
   if (Math.abs(a.length - b.length) >= limit) return limit;

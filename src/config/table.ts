@@ -1,4 +1,6 @@
-/** The whole table of configs: what Kafka 4.4 lists for brokers, topics, groups and client metrics, and our own. */
+/**
+ * The whole table of configs: those that Kafka 4.4 lists for brokers, topics, groups and client metrics, and our own.
+ */
 
 import type { Definition, ValueOf } from "./definition.ts";
 import { type BrokerConfigName, brokerTable } from "./table/broker.ts";
@@ -26,8 +28,8 @@ export type TopicConfig = { readonly [Name in TopicConfigName]: ValueOf<(typeof 
 export type Table = Readonly<Record<string, Definition>>;
 
 /**
- * Broker configs that mean the same in other units or by another way: the first one that is set counts. Kafka's
- * DescribeConfigs lists them as synonyms.
+ * Broker configs that express the same setting in other units or in another way: the first one that is set wins.
+ * Kafka's DescribeConfigs lists them as synonyms.
  */
 export const sameMeaning: readonly (readonly BrokerConfigName[])[] = [
   ["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
@@ -41,7 +43,9 @@ for (const group of sameMeaning) {
   for (const name of group) synonyms.set(name, group);
 }
 
-/** The names under which a broker config can be set, the strongest first; just its own for most. */
+/**
+ * The names under which a broker config can be set, highest precedence first; most configs have only their own name.
+ */
 export function synonymsOf(name: BrokerConfigName): readonly BrokerConfigName[] {
   return synonyms.get(name) ?? [name];
 }

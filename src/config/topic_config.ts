@@ -1,4 +1,7 @@
-/** The configs of one topic, resolved: its own values, then those of its broker under the brokers' names. */
+/**
+ * The resolved configs of one topic: its own values, then the broker's values under the corresponding broker config
+ * names.
+ */
 
 import { type ConfigValue, type Definition, unitOf } from "./definition.ts";
 import {
@@ -40,9 +43,9 @@ export function resolveTopicConfig(
     const parsed = text === undefined ? undefined : parseValue(name, topicTable[name], text);
     values[name] = parsed?.ok ? parsed.value : brokerDefault(broker, name);
   }
-  // Without a remote storage the disk keeps all that is kept at all.
+  // Without remote storage, local retention equals the topic's retention.
   if (broker["remote.storage.url"] === null) values["remote.storage.enable"] = false;
-  // Kafka's own tests make tiny segments this way, past the minimum of segment.bytes.
+  // Kafka's own tests create tiny segments this way, below the minimum of segment.bytes.
   values["segment.bytes"] = values["internal.segment.bytes"] ?? values["segment.bytes"] ?? null;
   return Object.freeze(values) as TopicConfig;
 }

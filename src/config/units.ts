@@ -24,7 +24,7 @@ const bytesPer: Readonly<Record<string, number>> = {
   TiB: 1024 ** 4,
 };
 
-/** How many milliseconds one of a config's time unit has. */
+/** The number of milliseconds in each time unit of a config. */
 const unitMs: Readonly<Partial<Record<Unit, number>>> = {
   ms: 1,
   seconds: 1000,
@@ -61,7 +61,7 @@ export function parseWithUnit(text: string, unit: Unit): number | null {
   return Number.isInteger(value) ? value : null;
 }
 
-/** The number of milliseconds that `value` of a time unit is. */
+/** Converts `value` in a time unit to milliseconds. */
 export function toMs(value: number, unit: Unit): number {
   return value * (unitMs[unit] ?? 1);
 }

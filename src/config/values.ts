@@ -57,7 +57,7 @@ export function parseType({ type }: Definition, text: string): Parsed {
       return { ok: false, problem: `Not a number of type ${type.toUpperCase()}` };
     }
     case "list":
-      // Kafka, too, takes an element once that is there twice (KIP-1161).
+      // Kafka also removes duplicate elements (KIP-1161).
       return { ok: true, value: [...new Set(parseList(text))] };
     default:
       return { ok: true, value: trimmed };

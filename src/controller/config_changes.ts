@@ -197,7 +197,7 @@ function settingsProblem(
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();
-  // As in Kafka, where the broker refuses what the controller does not know.
+  // As in Kafka, where the broker rejects configs that the controller does not know.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
   if (complaint !== null) return refuse(errorCode, complaint);
@@ -220,7 +220,7 @@ function fixedListeners(
   return refuse(ErrorCode.INVALID_REQUEST, message);
 }
 
-/** With eligible leader replicas all brokers must agree on the number (KIP-966). */
+/** With eligible leader replicas, all brokers must agree on min.insync.replicas (KIP-966). */
 function minIsrProblem(
   { before, after }: {
     readonly before: ReadonlyMap<string, string>;
@@ -264,9 +264,9 @@ export function settingRecords(
 }
 
 /**
- * What must be so before replicas can be eligible leaders (KIP-966): all brokers have the same min.insync.replicas, or
- * one that commits with fewer replicas than the controller thinks would lose records. And none is left that was eligible
- * before this was switched off.
+ * The records that prepare for eligible leader replicas (KIP-966). All brokers must have the same min.insync.replicas;
+ * otherwise a broker that commits with fewer replicas than the controller assumes would lose records. Also, no replica
+ * may remain eligible from before the feature was last switched off.
  */
 export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   const { image } = view;
@@ -285,8 +285,9 @@ export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * What must be so before eligible leaders are no longer tracked: a partition without a leader has those in the ISR that
- * may lead, as it always had without KIP-966. Kafka forgets them, and such a partition never gets a leader again.
+ * The records that prepare for no longer tracking eligible leaders. A partition without a leader gets the replicas that
+ * may lead in its ISR, as it always had without KIP-966. Kafka forgets these replicas, and such a partition never gets
+ * a leader again.
  */
 export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   return view.changes(({ leader, isr, elr, lastKnownElr }, { id: topicId }, partitionId) => {
@@ -299,9 +300,9 @@ export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * The eligible leader replicas depend on the old min.insync.replicas (KIP-966). Those of a partition without a leader
- * stay, because nothing is committed there, and nobody else could lead. Kafka forgets them, too (ClearElrRecord), and
- * such a partition never gets a leader again.
+ * The eligible leader replicas depend on the old min.insync.replicas (KIP-966). A partition without a leader keeps its
+ * eligible replicas, because nothing is committed there, and no other replica could lead. Kafka clears them too
+ * (ClearElrRecord), and such a partition never gets a leader again.
  */
 function forgetEligible(
   { image: { topics } }: ClusterView,

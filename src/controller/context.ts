@@ -85,9 +85,9 @@ export class ControllerContext {
   readonly random = (bound: number): number => this.platform.random.below(bound);
 
   /**
-   * Makes a plan and writes its records. Plans run one after the other, each for the state that the previous ones
-   * leave behind. Resolves when the written records, and the state that the plan used, are committed. A refusal
-   * writes nothing. While a plan is made in steps, all other plans wait. `what` names its turns in metrics.
+   * Makes a plan and writes its records. Plans run one after the other, each on the state that the previous plans leave
+   * behind. Resolves when the written records, and the state that the plan used, are committed. A rejection writes
+   * nothing. While a plan is made in steps, all other plans wait. `what` names the plan's event loop turns in metrics.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,

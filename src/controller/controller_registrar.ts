@@ -28,7 +28,9 @@ export class ControllerRegistrar {
     this.#incarnationId = incarnationId;
   }
 
-  /** Registers this controller unless it is registered, being registered, or without a leader. */
+  /**
+   * Registers this controller, unless it is already registered, a registration is in progress, or there is no leader.
+   */
   check(): void {
     if (this.#isBusy || this.#isClosed || !this.#isNeeded) return;
     this.#isBusy = true;
@@ -69,7 +71,7 @@ export class ControllerRegistrar {
     };
   }
 
-  /** Null when done, otherwise why not. */
+  /** Null on success, otherwise the reason for the failure. */
   async #registerHere(): Promise<string | null> {
     const { listeners: endPoints, joins: _, ...rest } = this.#registration;
     const outcome = await this.#controller.write(({ image }) => ({

@@ -15,8 +15,8 @@ export const NOT_OWNER: Refusal = refuse(
 );
 
 /**
- * Changes when the token with the HMAC of a request expires, at most to the end of its lifetime. `expiryOf` returns
- * the new time, null to remove the token now, or why it stays as it is.
+ * Changes the expiry time of the token with the request's HMAC, at most to the end of its lifetime. `expiryOf` returns
+ * the new time, null to remove the token now, or the reason why the token stays unchanged.
  */
 export async function changeExpiry(
   controller: ControllerContext,
@@ -43,7 +43,7 @@ export async function changeExpiry(
   return { errorCode: outcome.errorCode, expiryTimestampMs: isRefusal(outcome) ? 0 : outcome.result };
 }
 
-/** The secret key of the tokens, or why `principal` cannot have one. */
+/** The secret key of the tokens, or the reason why `principal` cannot have a token. */
 export function tokenSecret({ config }: ControllerContext, principal: Principal): string | Refusal {
   if (!mayHaveTokens(principal)) {
     return refuse(

@@ -78,7 +78,7 @@ export function tellLateUsers(
   try {
     users = firstUsers(config, disk);
   } catch {
-    // The file may be missing or different since the cluster was created.
+    // The file may have been removed or changed since the cluster was created.
     return;
   }
   if (users.length === 0) return;
@@ -116,7 +116,7 @@ function parsePair(line: string): (FirstUser | string)[] {
 
 const PARTS = ["name", "password", "salt", "saltedpassword", "iterations"];
 
-/** As Kafka's format step reads it (KIP-900). */
+/** Parses a line as Kafka's format step does (KIP-900). */
 function parseAddScram(line: string): FirstUser | string {
   const match = /^([^=]+)=\[(.*)\]$/.exec(line);
   const mechanism = scramMechanism(match?.[1] ?? "");

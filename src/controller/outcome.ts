@@ -22,7 +22,7 @@ export function isRefusal<T extends object>(outcome: T | Refusal): outcome is Re
   return "message" in outcome && "errorCode" in outcome;
 }
 
-/** The error of an outcome, as responses have it: NONE unless it is a refusal. */
+/** The error of an outcome in the format of responses: NONE unless the outcome is a refusal. */
 export function errorOf(outcome: object | null): { errorCode: number; errorMessage: string | null } {
   return outcome !== null && isRefusal(outcome)
     ? { errorCode: outcome.errorCode, errorMessage: outcome.message }

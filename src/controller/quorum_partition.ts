@@ -41,7 +41,7 @@ export function leaderOf({ leaderId, leaderEpoch }: LeaderInfo): { leaderId: num
   return { leaderId, leaderEpoch };
 }
 
-/** The addresses of the leader, as responses have them; empty when there is none. */
+/** The leader's addresses in the format of responses; empty when there is no leader. */
 export function nodeEndpoints(info: LeaderInfo): { nodeId: number; host: string; port: number }[] {
   return info.leaderEndpoints.slice(0, 1).map(({ host, port }) => ({ nodeId: info.leaderId, host, port }));
 }

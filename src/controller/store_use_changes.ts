@@ -20,8 +20,8 @@ export function changesStoreUse(
 }
 
 /**
- * The records for a heartbeat. The first heartbeat that a controller gets begins its term, so a broker is unfenced
- * only in a term that no copy of the cluster has.
+ * The records for a heartbeat. A controller's term begins with the first heartbeat that it receives, so a broker is
+ * unfenced only in a term that no copy of the cluster has.
  */
 export function storeUseChanges(
   controller: ControllerContext,
@@ -42,7 +42,7 @@ export function storeUseChanges(
 function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
   const use = storeUseOf(image);
   const { terms } = use;
-  // The metadata lose terms with most of their controllers. The logs of the brokers still depend on those terms.
+  // Losing most of the controllers can lose terms from the metadata. The brokers' logs still depend on those terms.
   const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;

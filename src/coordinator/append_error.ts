@@ -1,4 +1,4 @@
-/** Converts the errors of a coordinator's log to those for its clients. */
+/** Converts the errors of a coordinator's log to errors for its clients. */
 
 import { ErrorCode } from "../protocol/error_codes.ts";
 

@@ -5,7 +5,9 @@
 
 import type { Long } from "../core/bytes/long.ts";
 
-/** The two clocks a step needs. Timeouts run on the first; the second stamps records and expires them. */
+/**
+ * The two clocks that a step needs. Timeouts use the monotonic clock; record timestamps and expiry use the wall clock.
+ */
 export interface Moment {
   /** Milliseconds since an arbitrary moment; never moves back. */
   readonly monotonicMs: number;
@@ -13,7 +15,7 @@ export interface Moment {
   readonly wallMs: number;
 }
 
-/** Names a request to the driver: it comes back in exactly one {@link ShardReply}. */
+/** Identifies a request for the driver; it is returned in exactly one {@link ShardReply}. */
 export type Token = number;
 
 /** The events of any coordinator's shard, besides the requests of clients. */
@@ -29,7 +31,7 @@ export type ShardNotice =
   /** Time has passed; due no later than {@link ShardEffects.nextDeadlineMs}. */
   | { readonly type: "tick" };
 
-/** An answer; which response it is follows from the request its token names. */
+/** A response. Its type depends on the request that its token identifies. */
 export interface ShardReply<Response> {
   readonly token: Token;
   readonly response: Response;
@@ -53,7 +55,7 @@ export interface ShardTransaction {
   readonly guard: object | null;
 }
 
-/** How a transaction ended, as its coordinator says (KIP-98). */
+/** The outcome of a transaction, as decided by its coordinator (KIP-98). */
 export interface ShardMarker {
   readonly producerId: Long;
   readonly producerEpoch: number;

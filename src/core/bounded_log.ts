@@ -12,7 +12,7 @@ export class BoundedLog {
   #written = 0;
   #left = 0;
 
-  /** `nowMs` tells monotonic milliseconds. */
+  /** `nowMs` returns monotonic milliseconds. */
   constructor(logger: Logger, nowMs: () => number, options: { readonly maxPerSecond: number }) {
     this.#logger = logger;
     this.#nowMs = nowMs;

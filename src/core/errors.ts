@@ -1,11 +1,11 @@
 /** Errors that operators and clients can cause. Wording: name the action, quote the value, say what was wanted. */
 
-/** Bytes from outside do not have the form they must have. Costs the sender its connection, nothing more. */
+/** Malformed input bytes. The only consequence is that the sender loses its connection. */
 export class DecodeError extends Error {
   override readonly name: string = "DecodeError";
 }
 
-/** A value that a person set (flag, file, environment, request) cannot be used as it is. */
+/** An invalid value that a person set (flag, file, environment, request). */
 export class UsageError extends Error {
   override readonly name: string = "UsageError";
 }

@@ -20,7 +20,7 @@ export const offset = (value: number): Offset => value as Offset;
 export const leaderEpoch = (value: number): LeaderEpoch => value as LeaderEpoch;
 export const nodeId = (value: number): NodeId => value as NodeId;
 
-/** No node: what Kafka's protocol says when there is no leader or controller. */
+/** No node: the value in Kafka's protocol when there is no leader or controller. */
 export const NO_NODE = -1 as NodeId;
 /** No leader epoch known. */
 export const NO_EPOCH = -1 as LeaderEpoch;

@@ -73,7 +73,7 @@ export class Prng {
     return choices[this.below(choices.length)] as T;
   }
 
-  /** A new generator, independent of what is drawn from this one later: one per part of a simulation. */
+  /** A new generator, independent of later draws from this one. Each part of a simulation gets its own. */
   fork(): Prng {
     return new Prng(this.uint32() * 2097152 + (this.uint32() >>> 11));
   }

@@ -1,20 +1,20 @@
 /**
- * The terms of a cluster with remote storage. Each active controller begins one, and the metadata list them. A cluster
- * that is restored from a copy begins other terms than the original did, so the list identifies its history.
+ * The terms of a cluster with remote storage. Each active controller begins a term, and the metadata list the terms. A
+ * cluster that is restored from a copy begins different terms than the original, so the list identifies its history.
  *
  * A term is 12 hexadecimal digits: 5 for its number, and 7 random ones.
  */
 
 import { toHex } from "./bytes/hex.ts";
 
-/** The term of a cluster whose controller begins none. Every history has it. */
+/** The term of a cluster whose controller does not begin terms. It is part of every history. */
 export const NO_TERM = "000000000000";
 /** The metadata keep this many terms. Older ones count as part of the history. */
 export const MAX_TERMS = 1_000;
 
 const NUMBER_DIGITS = 5;
 const MAX_NUMBER = 16 ** NUMBER_DIGITS - 1;
-/** In place of the random digits: here the cluster was rebuilt from its store. */
+/** Replaces the random digits in a term at which the cluster was rebuilt from its store. */
 const RECOVERY = "0000000";
 
 export function isTerm(text: string): boolean {
@@ -39,7 +39,7 @@ export function withRecovery(terms: readonly string[]): string[] {
   return extended(terms, RECOVERY);
 }
 
-/** Whether a term is older than all that a full list has. */
+/** Whether the list is full and a term is older than all its entries. */
 export function isForgotten(term: string, terms: readonly string[]): boolean {
   return terms.length >= MAX_TERMS && numberOfTerm(term) <= numberOfTerm(terms[0]!);
 }

@@ -1,2 +1,4 @@
-/** The version of Sluice, told by `--version` and to brokers. Kept equal to deno.json's by the gate. */
+/**
+ * The version of Sluice, shown by `--version` and sent to brokers. The gate keeps it equal to the version in deno.json.
+ */
 export const VERSION = "0.1.0";

@@ -1,7 +1,7 @@
 /**
  * Makes a controller the only voter of its cluster when the majority is permanently lost. Raft cannot decide that: the
- * operator declares that the others do not come back. This writes what a leader would have sent to the last survivor: a
- * new epoch, and a voter set with only this controller.
+ * operator declares that the others will not come back. This module writes the records that a leader would have sent to
+ * the last survivor: a new epoch, and a voter set with only this controller.
  */
 
 import { UsageError } from "../core/errors.ts";

@@ -7,7 +7,7 @@ import type { Probe } from "./probing.ts";
 import { Rumours } from "./rumours.ts";
 import type { GossipConfig, GossipEffect } from "./types.ts";
 
-/** The longest timeouts of a slow node, in relation to the usual ones. */
+/** The maximum factor by which a slow node extends its timeouts. */
 const MAX_SLOWNESS = 8;
 
 export class Circle {
@@ -56,14 +56,14 @@ export class Circle {
   send(kind: MessageKind, to: NodeId, about: NodeId, number: number): void {
     const { config, incarnation, members, rumours } = this;
     const member = members.get(to);
-    // Tells the suspected node first, so that it can show that it is alive.
+    // Notifies the suspected node first, so that it can show that it is alive.
     const accusation = member === undefined || member.standing === "alive" ? null : newsOf(member);
     const news = rumours.take(members.size, accusation);
     const message: GossipMessage = { kind, from: config.localId, to, incarnation, number, about, news };
     this.effects.push({ type: "send", message });
   }
 
-  /** Tells the nodes that act on changes without waiting for the next ping. */
+  /** Notifies the nodes that act on changes, without waiting for the next ping. */
   tellDeciders(except: NodeId): void {
     for (const id of this.deciders) {
       if (id !== except && id !== this.config.localId) this.send("news", id, id, 0);

@@ -1,15 +1,15 @@
 /**
- * Which nodes of a cluster can be reached, as all of them find out together: SWIM (Das, Gupta, Motivala 2002) with what
- * Lifeguard (Dadgar, Phillips, Currey 2017) adds for nodes that are slow themselves. A pure step function: an event and
- * the time go in, effects come out.
+ * Finds out which nodes of a cluster are reachable: SWIM (Das, Gupta, Motivala 2002), with the additions of Lifeguard
+ * (Dadgar, Phillips, Currey 2017) for nodes that are slow themselves. A pure step function: an event and the time go
+ * in, effects come out.
  *
- * Each node pings one other at a time, in turn, so its cost does not grow with the cluster. A node that does not answer
- * is pinged through others, too. When none of them hears it, it is suspected, and all nodes are told. Only the
- * suspected node itself can prove that wrong, by a higher incarnation. When it does not, and enough others got no
- * answer from it either, it is dead until it comes back.
+ * Each node pings one other node at a time, in turn, so its cost does not grow with the cluster. A node that does not
+ * respond is also pinged through other nodes. If none of them gets a response, the node is suspected, and all nodes are
+ * notified. Only the suspected node itself can refute the suspicion, with a higher incarnation. If it does not, and
+ * enough other nodes got no response from it either, it counts as dead until it comes back.
  *
- * The metadata log says which nodes are members, not gossip. Nothing here decides about records either: when a node is
- * dead, others only wait less long for it.
+ * The metadata log defines the members, not gossip. Gossip makes no decisions about records either: when a node is
+ * dead, the others only wait less long for it.
  */
 
 import { assert } from "../core/assert.ts";
@@ -97,7 +97,7 @@ export class Gossip {
     for (const news of message.news) learn(circle, news);
     if (message.kind === "ask" && circle.probes.size >= MAX_PROBES) return;
     handleMessage(circle, message);
-    // Its datagrams arrive, but this node's first ping may have been lost.
+    // The sender's datagrams arrive, but this node's first ping may have been lost.
     if (!sender.hasAnswered) sender.isGreeted = false;
   }
 
@@ -106,7 +106,8 @@ export class Gossip {
     let deadlineMs = circle.nextPingMs;
     for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
-    // A death may be what another one needs fewer witnesses for. It is due at once, which is not a late step.
+    // One node's death may reduce the witnesses needed for another's. That death is then due at once, which does not
+    // count as a late step.
     return Math.max(circle.nowMs, deadlineMs);
   }
 }

@@ -34,7 +34,7 @@ export class GossipKeys {
     return this.#former === null ? this.#keys : [...this.#keys, this.#former];
   }
 
-  /** The keys that the leader sends to the others. It continues with the keys of the leader before it. */
+  /** The keys that the leader sends to the other nodes. A new leader keeps using the previous leader's keys. */
   handOut(nowMs: number): readonly Uint8Array[] {
     const [signing, next] = this.#keys;
     if (signing === undefined) this.#keys = [this.#random(KEY_BYTES)];
@@ -51,7 +51,7 @@ export class GossipKeys {
     return this.#keys;
   }
 
-  /** Takes over the leader's keys. */
+  /** Adopts the leader's keys. */
   receive(keys: readonly Uint8Array[]): void {
     const isSame = keys.length === this.#keys.length &&
       keys.every((key, at) => isSameList(key, this.#keys[at]!));

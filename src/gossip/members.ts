@@ -13,13 +13,13 @@ export interface Member {
   hasAnswered: boolean;
   /** Whether this node has sent the first ping, which does not wait for its turn. */
   isGreeted: boolean;
-  /** Since when it is suspected. */
+  /** The time at which the suspicion began. */
   suspectedMs: number;
-  /** The nodes whose pings it has not answered since. */
+  /** The nodes whose pings it has not answered since the suspicion began. */
   readonly witnesses: Set<NodeId>;
 }
 
-/** The most witnesses that a node's death needs. */
+/** The maximum number of witnesses needed to declare a node dead. */
 const MAX_WITNESSES_NEEDED = 3;
 
 export class Members {
@@ -88,8 +88,8 @@ export class Members {
   }
 
   /**
-   * How many witnesses a node's death needs: most of the others, but no more than three. A node that is cut off
-   * itself finds no witnesses, because nodes that do not answer it count too.
+   * The number of witnesses needed to declare a node dead: a majority of the others, but no more than three. A node
+   * that is itself cut off finds no witnesses, because the nodes that do not respond to it count too.
    */
   witnessesNeeded(target: NodeId): number {
     let others = 1;

@@ -18,7 +18,7 @@ const HELPER_TIMEOUT_FACTOR = 1.5;
  */
 const MAX_PINGED_SUSPECTS = 4;
 /**
- * With so many pings in flight no new member gets its first ping, so that the responses of a large cluster do not
+ * With this many pings in flight, first pings to new members wait, so that the responses of a large cluster do not
  * arrive at once.
  */
 const MAX_FIRST_PINGS = 16;
@@ -26,7 +26,7 @@ const MAX_FIRST_PINGS = 16;
 /** A ping without a response yet. */
 export interface Probe {
   readonly target: NodeId;
-  /** The node that asked for the ping, and its number there; null for this node's own. */
+  /** The node that requested the ping, and that node's number for it; null for this node's own pings. */
   readonly asker: { readonly id: NodeId; readonly number: number } | null;
   deadlineMs: number;
   /** Whether other nodes have been asked to ping, too. */
@@ -56,8 +56,8 @@ function isPinged(circle: Circle, id: NodeId): boolean {
 }
 
 /**
- * Pings new members without waiting for their turn: silence means something only after both have heard each other,
- * and a node may freeze in its first second.
+ * Pings new members without waiting for their turn: silence means something only after two nodes have reached each
+ * other, and a node may freeze in its first second.
  */
 export function greet(circle: Circle): void {
   for (const member of circle.members) {
@@ -82,7 +82,8 @@ export function pursue(circle: Circle): void {
   for (const [number, probe] of circle.probes) {
     if (circle.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
-      // The asking node has heard the target before, so its silence counts, whether or not this node ever heard it.
+      // The requesting node has reached the target before, so the target's silence counts even if this node never
+      // reached it.
       circle.probes.delete(number);
       circle.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {

@@ -1,4 +1,4 @@
-/** Suspected nodes: who confirms a suspicion, and how a node shows that it is alive. */
+/** Suspected nodes: how a suspicion is confirmed, and how a node shows that it is alive. */
 
 import type { NodeId } from "../core/ids.ts";
 import type { Circle } from "./circle.ts";
@@ -36,7 +36,7 @@ function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
   return member.witnesses.size > before;
 }
 
-/** Takes over the incarnation of a sender. Only a higher one than that of the suspicion disproves it. */
+/** Adopts the incarnation of a sender. Only an incarnation higher than the suspected one refutes a suspicion. */
 export function heardOf(circle: Circle, id: NodeId, incarnation: number): void {
   const member = circle.members.get(id);
   if (member === undefined || incarnation <= member.incarnation) return;
@@ -44,7 +44,7 @@ export function heardOf(circle: Circle, id: NodeId, incarnation: number): void {
   become(circle, member, "alive");
 }
 
-/** Takes over news from another node (SWIM section 4.2). */
+/** Applies news from another node (SWIM section 4.2). */
 export function learn(circle: Circle, news: News): void {
   if (news.id === circle.config.localId) return defend(circle, news);
   const member = circle.members.get(news.id);

@@ -34,7 +34,7 @@ export interface GossipConfig {
 export const DEFAULT_TIMES = { pingIntervalMs: 200, pingTimeoutMs: 80, suspicionMs: 400 } as const;
 
 export type GossipEvent =
-  /** The other nodes of the cluster, and those among them that act on changes, which are told at once. */
+  /** The other nodes of the cluster, and the subset that acts on changes and is notified at once. */
   | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly deciders: readonly NodeId[] }
   | { readonly type: "message"; readonly message: GossipMessage }
   /** Time has passed. A tick too early does no harm. */

@@ -20,7 +20,7 @@ export interface NodeFacts {
   readonly clusterId: string;
   readonly version: string;
   readonly roles: readonly ("broker" | "controller")[];
-  /** When the process took up service, in Unix milliseconds. */
+  /** When the process began to serve, in Unix milliseconds. */
   readonly startedMs: number;
 }
 
@@ -35,7 +35,7 @@ interface CommonContext {
    * use; callers do not close it.
    */
   cluster(): Cluster;
-  /** Aborts when the server starts to stop; streaming answers end then. */
+  /** Aborts when the server starts to stop; streaming responses end then. */
   readonly stopping: AbortSignal;
   readonly load: HttpLoad;
   /** The recorded past for the dashboard's charts; empty when the node has just started. */

@@ -3,7 +3,10 @@
 /** The actions on a node of the demo cluster. */
 export type DemoAction = "fence" | "unfence" | "stop" | "start" | "restart" | "kill" | "isolate" | "heal";
 
-/** A node of the demo cluster as its keeper sees it, which is right even when the cluster does not know it. */
+/**
+ * A node of the demo cluster as its keeper sees it. This view is correct even when the cluster does not know the node's
+ * state.
+ */
 export interface DemoNode {
   readonly id: number;
   readonly isRunning: boolean;

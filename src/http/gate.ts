@@ -1,6 +1,6 @@
 /**
- * What every request passes before any route sees it: bounds on its headers, its body, and on how many are answered at
- * the same time. The routes themselves are loaded by the first request that gets through.
+ * The checks that every request passes before routing: limits on its headers, its body, and the number of concurrent
+ * requests. The routes are loaded by the first request that passes.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -38,9 +38,9 @@ function isProbe({ url }: Request): boolean {
 
 /** The counters of a gate. */
 export class HttpCounters {
-  /** Requests in progress, without those whose answer is streaming. */
+  /** Requests in progress, except those with a streaming response. */
   active = 0;
-  /** The number of answers by the first digit of their status. */
+  /** The number of responses by the first digit of their status. */
   readonly answers = new Float64Array(6);
 }
 
@@ -52,7 +52,7 @@ export interface GateParts {
   readonly load: Pick<HttpLoad, "awaitedBodies">;
 }
 
-/** Makes a handler of routes that are not loaded before they are needed. */
+/** Creates a handler that loads its routes on first use. */
 export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts): SentHandler {
   let probes: Promise<App> | undefined;
   let all: Promise<App> | undefined;
@@ -70,7 +70,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       new Request(request.url, { headers: request.headers }),
       sentBy,
     );
-    // Streams hold places until they end.
+    // A stream occupies its slot until it ends.
     await body?.cancel();
     return new Response(null, { status, headers });
   };

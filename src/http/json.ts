@@ -1,4 +1,4 @@
-/** Answers in JSON, with a line break at the end for terminals. */
+/** JSON responses, with a line break at the end for terminals. */
 
 import { Buffer } from "node:buffer";
 import { toBase64 } from "../core/bytes/base64.ts";
@@ -6,15 +6,15 @@ import { printExact, WrittenJson } from "../core/text/exact_json.ts";
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { PlainSteps } from "../core/work/steps.ts";
 
-/** Lists are split into steps to this depth: an answer has topics, and these have partitions. */
+/** Lists are split into steps down to this depth: a response has topics, and topics have partitions. */
 const LEVELS = 4;
 
-/** The size of the chunks of a long answer. */
+/** The chunk size of a long response. */
 export const CHUNK_BYTES = 65_536;
 /** How much of a long string is converted at a time; a multiple of 3, for base64. */
 const PART_BYTES = 49_152;
 
-/** A string that is made of its bytes only while the client reads it: its JSON can be six times as large. */
+/** A string that is built from its bytes only while the client reads it, because its JSON can be six times as large. */
 export class LongString {
   readonly bytes: Uint8Array;
   /** Otherwise the bytes are UTF-8. */
@@ -38,15 +38,15 @@ export class LongString {
   }
 }
 
-/** A part of an answer: JSON text, the same in UTF-8, or a long string. */
+/** A part of a response: JSON text, JSON encoded as UTF-8, or a long string. */
 export type Piece = string | Uint8Array | LongString;
 
-/** About the memory that a piece holds. */
+/** The approximate memory size of a piece. */
 export function sizeOf(piece: Piece): number {
   return piece instanceof LongString ? piece.bytes.length : Buffer.byteLength(piece);
 }
 
-/** The bytes of pieces in chunks, which are made when they are asked for. */
+/** The bytes of the pieces, in chunks that are created on demand. */
 export function* chunksOf(pieces: Iterable<Piece>): Generator<Uint8Array<ArrayBuffer>, void> {
   let text = "";
   for (const piece of pieces) {
@@ -119,7 +119,7 @@ function hasLongString(fields: object): boolean {
   return false;
 }
 
-/** Other objects have a way of their own to be written: numbers with all their digits, for one. */
+/** Other objects have their own serialization, for example numbers that keep all their digits. */
 function isPlain(value: unknown): value is object {
   return typeof value === "object" && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }

@@ -31,7 +31,9 @@ export function httpAddress(config: BrokerConfig): Address | null {
   return address;
 }
 
-/** Whether every port is left to the system: 8080 is then left to others too, such as the program under test. */
+/**
+ * Whether the system chooses every port. In that case 8080 also stays free for others, such as the program under test.
+ */
 function asksForFreePorts(config: BrokerConfig): boolean {
   return !config.statics.has("http.listen") && config.get("listeners").every((one) => /:0$/.test(one));
 }

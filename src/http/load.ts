@@ -1,6 +1,7 @@
 /**
  * Limits the resources of HTTP requests: the number of requests whose bodies are arriving, and the memory of large
- * bodies and of large answers that clients do not read (`http.max.queued.bytes`). Small ones are never refused.
+ * bodies and of large responses that clients do not read (`http.max.queued.bytes`). Small bodies and responses are
+ * never rejected.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -8,17 +9,17 @@ import type { Clock } from "../platform/platform.ts";
 import { chunksOf, LongString, type Piece, sizeOf } from "./json.ts";
 import { Problem } from "./rest/problem.ts";
 
-/** Smaller bodies and answers are not limited, in bytes. */
+/** Bodies and responses below this size in bytes are not limited. */
 export const FREE_BYTES = 65_536;
-/** How long a client may stop reading its answer while others need the memory, in milliseconds. */
+/** How long a client may stop reading its response while other requests need the memory, in milliseconds. */
 const STALLED_MS = 5_000;
 
-/** The memory of one body or answer. */
+/** The memory of one body or response. */
 interface Holding {
   bytes: number;
-  /** When something last moved, in monotonic milliseconds. */
+  /** The time of the last progress, in monotonic milliseconds. */
   movedMs: number;
-  /** Aborts an answer that the client does not read; null for a body, which has its own timeout. */
+  /** Aborts a response that the client does not read; null for a body, which has its own timeout. */
   readonly giveUp: (() => void) | null;
 }
 
@@ -54,7 +55,7 @@ export class HttpLoad {
     this.#clock = clock;
   }
 
-  /** The memory of all bodies and answers, in bytes. */
+  /** The memory of all bodies and responses, in bytes. */
   get heldBytes(): number {
     return this.#bytes;
   }
@@ -72,7 +73,10 @@ export class HttpLoad {
     };
   }
 
-  /** Creates an answer from text; `pause` gives others a turn between two chunks. Throws a {@link Problem} when there is no memory for it. */
+  /**
+   * Creates a response from text; `pause` lets other work run between two chunks. Throws a {@link Problem} when there
+   * is no memory for the response.
+   */
   answer(text: string | readonly Piece[], init: ResponseInit, pause?: () => Promise<void>): Response {
     const pieces = typeof text === "string" ? [text] : text;
     const total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
@@ -83,7 +87,7 @@ export class HttpLoad {
     return new Response(this.#streamOf(pieces.toReversed(), total, pause), init);
   }
 
-  /** Text is released once the client has read it, and long strings at the end. `pieces` has the last one first. */
+  /** Text is released once the client has read it, and long strings at the end. `pieces` is in reverse order. */
   #streamOf(
     pieces: Piece[],
     total: number,
@@ -100,7 +104,7 @@ export class HttpLoad {
     };
     return new ReadableStream({
       pull: (controller) => {
-        // Only now, because the answer to a HEAD request is never read.
+        // The memory is counted only now, because the response to a HEAD request is never read.
         holding ??= this.#hold(total, () => {
           drop();
           controller.error(new Error("the client did not read its response"));
@@ -137,8 +141,8 @@ export class HttpLoad {
   }
 
   /**
-   * Throws a {@link Problem} when there is no memory for another large body or answer: the next one may start while
-   * the others are below the limit.
+   * Throws a {@link Problem} when there is no memory for another large body or response. A new one may start while the
+   * existing ones are below the limit.
    */
   checkMemory(): void {
     if (this.#bytes < this.#maxBytes) return;

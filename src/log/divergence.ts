@@ -3,9 +3,9 @@
 import type { EpochEnd, KnownEpochs } from "./files/leader_epoch_cache.ts";
 
 /**
- * The offset behind which nothing of the follower's log stays. The leader names the largest epoch that it knows, at
- * or below the follower's last one, and where that epoch ends in its log. When the follower does not know that epoch,
- * what it has of older ones stays, and the next fetch goes on from there.
+ * The offset at which the follower truncates its log. The leader sends its largest epoch at or below the follower's
+ * last epoch, and that epoch's end offset in its log. If the follower does not know that epoch, it keeps its records of
+ * older epochs, and the next fetch continues from there.
  */
 export function cutOffset(
   leader: EpochEnd,

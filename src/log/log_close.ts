@@ -17,7 +17,7 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (!await log.flush()) return false;
     const { epochs, flusher, producers } = parts;
     await flusher.idle();
-    // The next start builds the files that found no space on the disk.
+    // The next start rebuilds the files for which the disk had no space.
     if (flusher.isBehind) return false;
     await flusher.syncDirectories();
     const { active, directory, context, logEndOffset, topicId } = log;
@@ -32,7 +32,7 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (log.clean) return true;
     active.closeTimeIndex();
     await active.saveIndexes({ sync: true });
-    // The state of producers may lack what the damaged batches say.
+    // The producer state may lack the information in the damaged batches.
     if (log.damage === null) {
       await context.disk.writeFileAtomic(
         offsetPath(directory, logEndOffset, SNAPSHOT_SUFFIX),

@@ -1,4 +1,4 @@
-/** What the log layer needs to know of a topic's configuration, under Kafka's names with the units last. */
+/** The part of a topic's configuration that the log layer needs, under Kafka's names with the units last. */
 
 /** The configuration of one partition's log. The broker makes it from the topic's and the broker's configs. */
 export interface LogConfig {
@@ -18,7 +18,7 @@ export interface LogConfig {
   readonly maxDecompressedMessageBytes: number;
   /** `max.decompressed.batch.bytes`: the most that a batch may take decompressed. */
   readonly maxDecompressedBatchBytes: number;
-  /** `flush.messages`: sync after this many records; 1 makes {@link PartitionLog.flushedTo} the rule for acks. */
+  /** `flush.messages`: sync after this many records; with 1, acks wait for {@link PartitionLog.flushedTo}. */
   readonly flushMessages: number;
   /** `flush.ms`: sync records that are older than this. */
   readonly flushMs: number;
@@ -47,8 +47,8 @@ export interface LogConfig {
   /** `retention.disk.percent`: how much of the disk all partitions of the topic may take here; null for no limit. */
   readonly retentionDiskPercent: number | null;
   /**
-   * With `remote.storage.enable`, closed segments are copied to a store, and the retention above is that of the disk.
-   * Null without it.
+   * With `remote.storage.enable`, closed segments are copied to a store, and the retention above applies to the local
+   * disk. Null without it.
    */
   readonly tier: TierConfig | null;
   /** `remote.log.delete.on.disable` without `remote.storage.enable`: the segments in the store are deleted. */
@@ -63,9 +63,9 @@ export interface TierConfig {
   readonly retentionMs: number;
   /** `retention.bytes`, of disk and store together: -1 keeps any amount. */
   readonly retentionBytes: number;
-  /** `remote.copy.lag.ms`: a closed segment is copied when its newest record is so old */
+  /** `remote.copy.lag.ms`: a closed segment is copied when its newest record reaches this age. */
   readonly copyLagMs: number;
-  /** or when `remote.copy.lag.bytes` were written behind it. */
+  /** `remote.copy.lag.bytes`: a closed segment is also copied when this many bytes were written after it. */
   readonly copyLagBytes: number;
   /** `remote.log.copy.disable`: no more segments are copied; those in the store stay readable. */
   readonly isCopyDisabled?: boolean;

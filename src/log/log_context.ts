@@ -8,7 +8,7 @@ import { SegmentPool } from "./segments/segment_pool.ts";
 
 /** An event for the operator's log. `message` is one line. */
 export type LogEvent =
-  /** Opening a log after an unclean stop checked its batches; something was cut when `cutBytes` is not 0. */
+  /** A log's batches were checked when it was opened after an unclean stop; it was truncated if `cutBytes` is not 0. */
   | {
     readonly kind: "recovered";
     readonly log: string;
@@ -18,7 +18,7 @@ export type LogEvent =
     readonly logEndOffset: number;
     readonly message: string;
   }
-  /** So many logs are still to be checked after an unclean stop, while the others are in use; none at the end. */
+  /** The number of logs still to be checked after an unclean stop, while the others are in use; 0 at the end. */
   | {
     readonly kind: "unchecked";
     readonly log: "";
@@ -26,7 +26,7 @@ export type LogEvent =
     readonly bytes: number;
     readonly message: string;
   }
-  /** A file besides the batches was missing or wrong, and was rebuilt from them. */
+  /** An auxiliary file was missing or corrupt, and was rebuilt from the batches. */
   | { readonly kind: "rebuilt"; readonly log: string; readonly message: string }
   /** The timeout for a clean stop was reached: the next start recovers the rest. */
   | { readonly kind: "unflushed"; readonly log: string; readonly message: string }
@@ -44,7 +44,7 @@ export type LogEvent =
   | { readonly kind: "moved"; readonly log: string; readonly message: string }
   /** The wall clock has jumped ahead, or the node was not in use. */
   | { readonly kind: "clock"; readonly log: ""; readonly byMs: number; readonly message: string }
-  /** The disk returned other bytes than were written, or files are missing. */
+  /** The disk returned different bytes than were written, or files are missing. */
   | { readonly kind: "damaged"; readonly log: string; readonly message: string }
   /** Damaged records were replaced by a copy. */
   | { readonly kind: "repaired"; readonly log: string; readonly message: string }
@@ -84,7 +84,7 @@ export interface LogContextOptions {
   readonly report?: (event: LogEvent) => void;
   /** The size of the cache for the last appends of all logs; 32 MiB by default. */
   readonly tailCacheBytes?: number;
-  /** Of segments; a part of what the process may open by default. */
+  /** The limit of open segment files; by default a fraction of the process's limit. */
   readonly maxOpenFiles?: number;
   /** The memory for the indexes of sealed segments; 64 MiB by default. */
   readonly maxIndexBytes?: number;

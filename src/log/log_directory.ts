@@ -53,7 +53,7 @@ const REMOVAL_ATTEMPTS = 5;
 
 export class LogDirectory {
   readonly path: string;
-  /** How long its disk takes. */
+  /** The latency of the directory's disk. */
   readonly latency: DiskLatency;
   /** The logs in the directory by the names of their directories. */
   readonly logs = new Map<string, PartitionLog>();
@@ -61,7 +61,7 @@ export class LogDirectory {
   readonly unopened = new Map<string, SavedOffsets>();
   /** Logs that the checkpoint files name, and whose directories are gone without a trace of a deletion. */
   readonly vanished = new Map<string, SavedOffsets>();
-  /** Whether the file of high watermarks names records that a power cut has taken. */
+  /** Whether the high watermark checkpoint refers to records that were lost in a power cut. */
   isHighWatermarkAhead = false;
   /** The checkpoint files that were missing or corrupt at the start. */
   readonly unread = new Set<CheckpointKind>();
@@ -83,7 +83,10 @@ export class LogDirectory {
     this.path = path;
   }
 
-  /** When a process last wrote about its logs here, in Unix milliseconds; null when none has, or the disk fails. */
+  /**
+   * When a process last wrote data about its logs here, in Unix milliseconds; null when none has, or when the disk
+   * fails.
+   */
   get lastUseMs(): number | null {
     const names = [
       CLEAN_SHUTDOWN_MARKER,
@@ -151,7 +154,7 @@ export class LogDirectory {
    */
   *#offsets(kind: CheckpointKind): Generator<readonly [name: string, offset: number]> {
     const { offset } = checkpoints[kind];
-    // As in Kafka, two of them contain only logs with a value.
+    // As in Kafka, two of the checkpoint files contain only logs with a value.
     const isNamed = (value: number) =>
       value !== 0 || (kind !== "logStartOffsets" && kind !== "cleanerOffsets");
     for (const closed of [this.vanished, this.unopened]) {
@@ -169,8 +172,8 @@ export class LogDirectory {
   }
 
   /**
-   * To be called before the directories of deleted logs are removed: a start takes a log for lost when it finds its high
-   * watermark and no directory. Throws DiskError, unless the disk is full, which the removal may end.
+   * Call before removing the directories of deleted logs: at startup, a log with a high watermark and no directory
+   * counts as lost. Throws DiskError, unless the disk is full, because the removal may free space.
    */
   async forgetRemoved(): Promise<void> {
     try {
@@ -182,8 +185,8 @@ export class LogDirectory {
   }
 
   /**
-   * Prepares the directory of a new log. When the checkpoint files may have entries of an earlier log with its
-   * name, a marker tells the next start to ignore them. Returns whether that is so. Throws DiskError.
+   * Prepares the directory of a new log. If the checkpoint files may have entries of an earlier log with the same name,
+   * writes a marker so that the next start ignores them, and returns true. Throws DiskError.
    */
   beginNamesake(name: string): boolean {
     if (!this.#named.has(name)) return false;
@@ -234,7 +237,7 @@ export class LogDirectory {
   }
 
   /**
-   * The epoch of the broker that last used the directory and was killed; null when unknown, or when the operating
+   * The epoch of the broker that last used the directory and was killed. Null when unknown, or when the operating
    * system has restarted since, because then written data may be missing.
    */
   killedEpoch(): number | null {
@@ -246,8 +249,8 @@ export class LogDirectory {
   }
 
   /**
-   * Notes the epoch of the broker that uses the directory from now on. A process that starts after a
-   * kill finds it. It means nothing after a power cut, so it is written without a sync. Throws DiskError.
+   * Records the epoch of the broker that now uses the directory, for the process that starts after a kill. The marker
+   * means nothing after a power cut, so it is written without a sync. Throws DiskError.
    */
   writeRunningMarker(brokerEpoch: number): void {
     const { bootId } = this.#disk;
@@ -263,12 +266,15 @@ export class LogDirectory {
     this.#disk.rename(`${path}.tmp`, path);
   }
 
-  /** A process that is killed before it gets an epoch has lost nothing that the last one left, even after a reboot. */
+  /**
+   * If this process is killed before it gets an epoch, it has lost none of the previous process's data, even after a
+   * reboot.
+   */
   #handOver(epoch: number): void {
     try {
       this.writeRunningMarker(epoch);
     } catch (error) {
-      // A disk without room for it is no reason not to start.
+      // A disk with no room for the marker must not prevent the start.
       if (!(error instanceof DiskError)) throw error;
     }
   }

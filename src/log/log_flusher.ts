@@ -1,7 +1,7 @@
 /**
  * Syncs a log. Concurrent callers share one sync. Files that only make recovery faster (indexes, producer snapshots,
- * the leader epoch checkpoint) are synced after the callers have got their result, and only then the recovery point
- * moves.
+ * the leader epoch checkpoint) are synced after the callers have their result, and only then does the recovery point
+ * advance.
  */
 
 import { DiskError } from "../platform/disk.ts";
@@ -11,7 +11,7 @@ import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./files/fi
 import { join, parentOf } from "./files/paths.ts";
 import { isAboutRemoved, type Segment } from "./segments/segment.ts";
 
-/** How long a flusher rests that lacks disk space or open files, in milliseconds. */
+/** The retry delay of a flusher that lacks disk space or open files, in milliseconds. */
 const RETRY_MS = 1_000;
 
 /** The parts of a log that its flusher uses. */
@@ -44,11 +44,11 @@ interface Waiter {
 export type FlushState = Readonly<Pick<LogFlusher, "idle" | "lastFlushMs" | "unsavedSnapshot">>;
 
 export class LogFlusher {
-  /** Everything below it survives a crash. */
+  /** Everything below this offset survives a crash. */
   flushedOffset: number;
-  /** Everything below it survives a crash together with its indexes, so that recovery need not look at it. */
+  /** Everything below this offset survives a crash together with its indexes, so recovery need not check it. */
   recoveryPoint: number;
-  /** The closed segments below it are durable with their indexes and epochs. */
+  /** The closed segments below this offset are durable with their indexes and epochs. */
   settledOffset: number;
   /** When it was last flushed, on the monotonic clock. */
   lastFlushMs: number;
@@ -103,7 +103,7 @@ export class LogFlusher {
     return promise;
   }
 
-  /** Whether the files beside a closed segment are not written yet. */
+  /** Whether the auxiliary files of a closed segment are not written yet. */
   get isBehind(): boolean {
     return this.#sealed.length > 0;
   }
@@ -113,7 +113,7 @@ export class LogFlusher {
     while (this.#running !== null) await this.#running;
   }
 
-  /** Records behind `endOffset`, where the log ends now, are no longer durable. */
+  /** Records after `endOffset`, where the log ends now, are no longer durable. */
   onTruncated(endOffset: number): void {
     this.#generation++;
     this.flushedOffset = Math.min(this.flushedOffset, endOffset);
@@ -136,8 +136,8 @@ export class LogFlusher {
   }
 
   /**
-   * Ends all waits, because the log is closed or offline. The recovery point stays, so that the next recovery finds
-   * data that the current flush has not saved beside a segment, such as aborted transactions.
+   * Ends all waits, because the log is closed or offline. The recovery point does not advance, so that the next
+   * recovery finds the data that the current flush has not yet saved in auxiliary files, such as aborted transactions.
    */
   stop(): void {
     this.#isStopped = true;
@@ -164,7 +164,7 @@ export class LogFlusher {
     });
   }
 
-  /** The records are in their file, and reads go on: the rest can wait. */
+  /** The records are in their file and reads continue, so the remaining work can wait. */
   #rest(): void {
     this.#isResting = true;
     this.#context.timers.after(RETRY_MS, () => this.#kick());
@@ -191,7 +191,7 @@ export class LogFlusher {
       if (!(error instanceof DiskError)) throw error;
       // Files that were removed during this round are not part of the next one.
       if (isAboutRemoved(error)) return;
-      // A sync that has failed may have dropped records; one that could not open its file has not begun.
+      // A failed sync may have dropped records; a sync that could not open its file never began.
       if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
@@ -225,12 +225,12 @@ export class LogFlusher {
     this.#settle((waiter) => waiter.offset <= this.flushedOffset, true);
   }
 
-  /** The producers at the end of a closed segment, while their snapshot waits for its file; otherwise null. */
+  /** The producer state at the end of a closed segment, while its snapshot is not yet written; otherwise null. */
   unsavedSnapshot(endOffset: number): Uint8Array | null {
     return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot ?? null;
   }
 
-  /** Saves what belongs to the durable part of the log, then lets the recovery point follow. */
+  /** Saves the auxiliary files for the durable part of the log, then advances the recovery point. */
   async #saveCompanions(sealed: readonly SealedSegment[]): Promise<void> {
     const target = this.flushedOffset;
     const epochs = this.#epochs;
@@ -256,7 +256,7 @@ export class LogFlusher {
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
       this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
-      // A start takes an inventory that is behind the recovery point for stale.
+      // At startup, an inventory that lags the recovery point counts as stale.
       if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.saveInventory();
       if (this.#isStopped) return;
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));

@@ -1,6 +1,6 @@
 /**
- * The logs of a node: opens those that its data directories hold, creates and deletes logs, and keeps them in order
- * until it is closed. `manager/` holds its parts: {@link LogStartup}, {@link OpenLogs}, {@link startUpkeep} and
+ * The logs of a node: opens the logs in its data directories, creates and deletes logs, and maintains them until it is
+ * closed. `manager/` holds its parts: {@link LogStartup}, {@link OpenLogs}, {@link startUpkeep} and
  * {@link closeDirectories}.
  */
 
@@ -37,13 +37,16 @@ export interface LogManagerOptions extends LogContextOptions, StartupOptions, Up
   readonly isCordoned?: (directory: string) => boolean;
 }
 
-/** When and how much retention removes beyond what the topics' configurations say. */
+/** Node-wide settings for when retention runs and how much it removes, beyond the topics' configurations. */
 export interface RetentionSettings {
   /** `log.retention.check.interval.ms`; five minutes by default. */
   readonly checkIntervalMs?: number;
-  /** When the first check is, if that is sooner. */
+  /** Delay of the first check, if shorter than the interval. */
   readonly firstCheckMs?: number;
-  /** `log.retention.disk.percent` now: what all logs may take of each disk; null or absent for no bound. */
+  /**
+   * The current `log.retention.disk.percent`: the share of each disk that all logs may use; null or absent for no
+   * limit.
+   */
   readonly diskPercent?: () => number | null;
 }
 
@@ -51,7 +54,7 @@ export interface RetentionSettings {
 const SHARE_INTERVAL_MS = 5000;
 /** How often the scrubber is asked whether segments are due, in milliseconds. */
 const SCRUB_CHECK_INTERVAL_MS = 1000;
-/** Bounds how many choices are kept for partitions that are never created. */
+/** Limits the number of directory choices kept for partitions that are never created. */
 const MAX_PREFERRED = 100_000;
 
 export class LogManager {
@@ -66,7 +69,7 @@ export class LogManager {
   readonly #options: LogManagerOptions;
   readonly #scheduler: LogScheduler;
   readonly #logs: OpenLogs;
-  /** One for each directory: a disk that hangs keeps only its own logs waiting. */
+  /** One per directory, so that a hanging disk delays only its own logs. */
   readonly #newTopicIds: ReadonlyMap<LogDirectory, NewTopicIds>;
   readonly #startup: LogStartup;
   /** The directories that were chosen for logs before their creation, by the logs' names. */
@@ -74,7 +77,7 @@ export class LogManager {
   #scrubbers: readonly Scrubber[] = [];
   #hasStarted = false;
   #forgetPool: (() => void) | undefined;
-  /** The one that uses the directories; -1 before it is known. */
+  /** The epoch of the broker that uses the directories; -1 before it is known. */
   #brokerEpoch = -1;
 
   private constructor(options: LogManagerOptions) {
@@ -122,16 +125,16 @@ export class LogManager {
   }
 
   /**
-   * The epoch of the last broker that used all these directories, when everything is there that it had written: it
-   * closed them cleanly (KIP-966), or was killed while the operating system went on. Otherwise -1.
+   * The epoch of the last broker that used all these directories, if all its written data is present: it closed them
+   * cleanly (KIP-966), or was killed while the operating system kept running. Otherwise -1.
    */
   get previousBrokerEpoch(): number {
     return this.#startup.previousBrokerEpoch;
   }
 
   /**
-   * Notes the epoch of the broker that uses the directories, for {@link previousBrokerEpoch} after it was killed. Those
-   * with logs that are not checked have to wait: the next process must not take them for complete.
+   * Records the epoch of the broker that uses the directories, for {@link previousBrokerEpoch} after a kill.
+   * Directories with unchecked logs must wait: the next process must not treat them as complete.
    */
   noteBrokerEpoch(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
@@ -192,9 +195,9 @@ export class LogManager {
   }
 
   /**
-   * The log of a partition, created when there is none. Throws DiskError. The topic's id is written in the background,
-   * also for a log that has lost it in a crash: without it a log could be taken for that of the next topic with the
-   * same name.
+   * The log of a partition, created if missing. Throws DiskError. The topic id is written in the background, also for a
+   * log that lost it in a crash: without the id, the log could be mistaken for the log of the next topic with the same
+   * name.
    */
   getOrCreate(topic: string, partition: number, options: { topicId: Uuid; config: LogConfig }): PartitionLog {
     const existing = this.get(topic, partition);
@@ -232,7 +235,7 @@ export class LogManager {
       void scheduler.forLog(log, () => log.saveInventory());
     }
     this.#newTopicIds.get(directory)!.save(log);
-    // Others that are created with it are written at the same time.
+    // The checkpoint entries of other logs that are created together with this one are written at the same time.
     if (isNamesake) {
       void scheduler.forLog(log, () => this.context.timers.yield().then(() => directory.endNamesake(log)));
     }
@@ -240,8 +243,8 @@ export class LogManager {
   }
 
   /**
-   * The directory that was chosen for a log, or the one with the fewest logs. One that is to take no new logs counts
-   * only when there is no other. Throws DiskError when all have failed.
+   * The directory that was chosen for a log, or else the one with the fewest logs. A cordoned directory is used only
+   * when there is no other. Throws DiskError when all have failed.
    */
   #directoryForNew(name: string): LogDirectory {
     const working = this.directories.filter((each) => !this.#logs.failed.has(each));
@@ -257,7 +260,7 @@ export class LogManager {
     return preferred !== undefined && usable.includes(preferred) ? preferred : directory;
   }
 
-  /** Every replica that the node had at its start has a log now, so the directories that are gone belonged to none. */
+  /** Every replica that the node had at its start now has a log, so the vanished directories belonged to no replica. */
   onStarted(): void {
     this.#hasStarted = true;
     for (const { vanished } of this.directories) vanished.clear();
@@ -275,7 +278,7 @@ export class LogManager {
     return this.#logs.reopen(log);
   }
 
-  /** Chooses where the log of a partition will be created that is not here yet (KIP-113). */
+  /** Chooses the directory for the log of a partition that is not here yet (KIP-113). */
   prefer(topic: string, partition: number, directory: LogDirectory): void {
     if (this.#preferred.size < MAX_PREFERRED) {
       this.#preferred.set(partitionDirectoryName(topic, partition), directory);
@@ -295,8 +298,8 @@ export class LogManager {
   }
 
   /**
-   * Keeps the log of a partition that the cluster does not know, as a directory that no start opens. Returns where it
-   * is then; null when there is no such log. Throws DiskError.
+   * Sets aside the log of a partition that the cluster does not know, in a directory that is never opened at startup.
+   * Returns its new path; null when there is no such log. Throws DiskError.
    */
   setAside(topic: string, partition: number): string | null {
     const log = this.get(topic, partition);
@@ -322,7 +325,7 @@ export class LogManager {
     this.#scheduler.every(SHARE_INTERVAL_MS, () => this.retention.runShares());
   }
 
-  /** Compacts logs from now on, one at a time. To be called when {@link startRetention} may be. */
+  /** Starts to compact logs, one at a time. Has the same precondition as {@link startRetention}. */
   startCompaction(settings: CompactionRunnerSettings = {}): void {
     this.compaction.settings = settings;
     this.#scheduler.every(() => this.compaction.backoffMs, () => this.compaction.run());
@@ -346,7 +349,7 @@ export class LogManager {
   }
 
   /**
-   * Closes all logs so that the next start has nothing to recover, and leaves the marker that says so in each
+   * Closes all logs so that the next start has nothing to recover, and writes the clean-shutdown marker in each
    * directory whose logs could all be closed.
    */
   async close(options: ShutdownOptions = {}): Promise<void> {

@@ -53,13 +53,13 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
 /** The events of a log for its owner. */
 export interface LogHooks {
   /**
-   * Called before the log is cut, when its recovery point, its high watermark and perhaps its log start offset have
-   * changed; must resolve when they are durable.
+   * Called before the log is truncated, after its recovery point, its high watermark and perhaps its log start offset
+   * have changed; must resolve when they are durable.
    */
   readonly onCut: () => Promise<void>;
-  /** Called when the disk has failed this log. */
+  /** Called when a disk error hits this log. */
   readonly onFailed: (error: DiskError) => void;
-  /** Called when everything is refused from now on, because of this log or of another on its disk. */
+  /** Called when the log goes offline, because of its own failure or that of another log on its disk. */
   readonly onOffline: () => void;
   /** Called when damage is found. */
   readonly onDamaged: () => void;

@@ -12,7 +12,7 @@ export class LogState {
   firstDirtyOffset: number;
   /** Counts truncations, so that a running read notices one. */
   truncations = 0;
-  /** False once something was appended or cut since the files beside the batches were written. */
+  /** False once the log was appended to or truncated since its auxiliary files were written. */
   clean: boolean;
   #highWatermark: number;
   readonly #producers: ProducerState;

@@ -1,4 +1,4 @@
-/** Cuts a log at its end, which a follower does where its log differs from its leader's (KIP-101). */
+/** Truncates the end of a log, as a follower does when its log diverges from the leader's (KIP-101). */
 
 import { assert } from "../core/assert.ts";
 import { runSteps } from "../core/work/runner.ts";
@@ -14,10 +14,10 @@ import type { Segment } from "./segments/segment.ts";
 import { resumeSegment } from "./recovery/segment_rebuild.ts";
 import { scanBatches } from "./recovery/segment_scan.ts";
 
-/** Where a segment ends once it is cut. */
+/** The end of a segment after truncation. */
 interface CutPoint {
   readonly position: number;
-  /** The offset behind the last batch that stays; null when none does. */
+  /** The offset after the last remaining batch; null when none remains. */
   readonly nextOffset: number | null;
 }
 
@@ -38,7 +38,7 @@ export class LogTruncation {
     this.#onCut = onCut;
   }
 
-  /** Whether the log is being cut: nothing may be appended then. */
+  /** Whether the log is being truncated; nothing may be appended meanwhile. */
   get isUnderWay(): boolean {
     return this.#isUnderWay;
   }
@@ -64,7 +64,7 @@ export class LogTruncation {
     return this.#run(this.#startAt(offset, producers));
   }
 
-  /** See {@link PartitionLog.finishRepair}. Like a truncation, it needs the log for itself. */
+  /** See {@link PartitionLog.finishRepair}. Like a truncation, it needs exclusive access to the log. */
   rebuildState(): Promise<void> {
     return this.#run(rebuildState(this.#log, this.#parts));
   }
@@ -104,22 +104,22 @@ export class LogTruncation {
     }
   }
 
-  /** Cuts the log before the batch that holds `offset`, or the next one. Throws DiskError. */
+  /** Truncates the log before the batch that contains `offset`, or before the next batch. Throws DiskError. */
   *#cutBefore(offset: number): Steps<void> {
     const log = this.#log;
     const { segments } = this.#parts;
     if (offset <= segments.first.baseOffset) return yield* this.#emptyAt(offset);
     const segment = segments.list[segments.indexOf(offset)]!;
     const indexes = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
-    // A batch that ends before `offset` stays, so that the offset behind it becomes known.
+    // A batch that ends before `offset` stays, so that the offset after it becomes known.
     const from = indexes.offsets.positionFor(offset - 1);
     const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
-    // The place to cut is unknown, and a cut further down would remove acknowledged records.
+    // The truncation point is unknown, and truncating earlier would remove acknowledged records.
     if (point === null) {
       return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
-    // The batch that holds the log start offset goes: nothing is left, but offsets are not given twice.
+    // The batch that contains the log start offset is removed. The log is then empty, but offsets are not reused.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
     // The records up to the cut are still part of the log, although this replica lacks some of them.
     const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
@@ -139,7 +139,7 @@ export class LogTruncation {
     yield* this.#endAt(endOffset);
   }
 
-  /** Removes everything, but not what is known of the producers before `offset`. Throws DiskError. */
+  /** Removes everything except the producer state before `offset`. Throws DiskError. */
   #emptyAt(offset: number): Steps<void> {
     return this.#startAt(offset, this.#parts.producers.encodeBefore(offset));
   }
@@ -148,11 +148,11 @@ export class LogTruncation {
   *#startAt(offset: number, producers: Uint8Array): Steps<void> {
     const log = this.#log;
     const { segments, flusher } = this.#parts;
-    // First, because no later recovery could find out who wrote before.
+    // This comes first, because no later recovery could reconstruct the earlier producers.
     if (producers.length > 0) {
       yield log.context.disk.writeFileAtomic(offsetPath(log.directory, offset, SNAPSHOT_SUFFIX), producers);
     }
-    // With the log start offset saved, a crash on the way ends at the same place.
+    // Once the log start offset is saved, recovery from a crash during this operation ends at the same offset.
     yield this.#begin(Math.min(offset, segments.first.baseOffset), { logStartOffset: offset });
     segments.remove(segments.list.toReversed(), log.config.fileDeleteDelayMs);
     const snapshots = snapshotsIn(log.context, log.directory);
@@ -165,8 +165,8 @@ export class LogTruncation {
   }
 
   /**
-   * Removes everything from memory that refers to offsets from `endOffset` on, and sets the log start offset if one
-   * is given. Resolves when a crash from now on recovers the log as it is being cut.
+   * Removes everything from memory that refers to offsets from `endOffset` on, and sets the log start offset if one is
+   * given. Resolves once recovery from a crash would give the truncated log.
    */
   async #begin(
     endOffset: number,
@@ -183,7 +183,7 @@ export class LogTruncation {
     state.highWatermark = Math.min(state.highWatermark, endOffset);
     state.firstDirtyOffset = Math.min(state.firstDirtyOffset, endOffset);
     this.#log.integrity.onTruncated(endOffset, expectedEnd);
-    // A round that began before may still write what belongs to records that are cut off.
+    // A flush round that began earlier may still write data that belongs to the truncated records.
     await flusher.idle();
     await this.#onCut();
     await this.#log.saveInventory();

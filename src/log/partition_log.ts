@@ -54,13 +54,16 @@ export class PartitionLog {
   readonly directory: string;
   /**
    * Whether the log keeps an inventory, and marks damaged ranges for a repair. False for the metadata log, which Raft
-   * looks after: its recovery cuts it at the first damage.
+   * manages: recovery truncates that log at the first damage.
    */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
-  /** Whether reads step over a batch with wrong offsets where records are missing: no repair will come. */
+  /** Whether reads skip a batch with wrong offsets where records are missing, because no repair will follow. */
   readsPastGaps = false;
-  /** Where segments are copied to a store: up to where that is done, so that retention may remove them here. */
+  /**
+   * With remote storage: the offset up to which segments are copied to the store, so that retention may remove them
+   * locally.
+   */
   copiedTo = 0;
   /** If set, retention calls it instead of {@link expireTo}: the store is asked first whether it still has the copies. */
   giveUpCopied: ((offset: number) => void) | null = null;
@@ -98,7 +101,7 @@ export class PartitionLog {
     if (loaded.namesMayBeLost) flusher.onFileCreated({ newDirectory: true });
   }
 
-  /** Adds hooks; one that was set before gives way to the new one. */
+  /** Adds hooks; a new hook replaces an existing one of the same name. */
   listen(hooks: Partial<LogHooks>): void {
     this.#hooks = { ...this.#hooks, ...hooks };
   }
@@ -138,7 +141,7 @@ export class PartitionLog {
   get truncations(): number {
     return this.#state.truncations;
   }
-  /** False once something was appended or cut since the files beside the batches were written. */
+  /** False once the log was appended to or truncated since its auxiliary files were written. */
   get clean(): boolean {
     return this.#state.clean;
   }
@@ -161,7 +164,7 @@ export class PartitionLog {
   get sizeBytes(): number {
     return this.#parts.segments.sizeBytes;
   }
-  /** The offset that no batch of a segment reaches. */
+  /** The exclusive end offset of a segment: none of its batches reaches it. */
   endOf(segment: Segment): number {
     return this.#parts.segments.after(segment)?.baseOffset ?? this.logEndOffset;
   }
@@ -189,7 +192,7 @@ export class PartitionLog {
   get closed(): boolean {
     return this.#closed;
   }
-  /** Everything below survives a crash and is not scanned by a recovery. */
+  /** Everything below this offset survives a crash and is not scanned by recovery. */
   get recoveryPoint(): number {
     return this.#parts.flusher.recoveryPoint;
   }
@@ -223,7 +226,7 @@ export class PartitionLog {
     options: VerificationOptions = {},
   ): VerificationGuard | null {
     const { producers } = this.#parts;
-    // All batches of a transaction but its first come this way.
+    // This is the path for every batch of a transaction except the first.
     if (producers.hasOngoingTxn(producerId, producerEpoch)) return null;
     const nowMs = this.context.clock.wallMs();
     return producers.startVerification(producerId, producerEpoch, { ...options, nowMs });
@@ -238,9 +241,9 @@ export class PartitionLog {
   }
 
   /**
-   * Appends batches that a leader has written, with their offsets and epochs as they are. Batches that the log
-   * already holds are refused as "unexpected-offset", not skipped. One fetch may bring more than a
-   * segment of the leader: it goes into one segment here.
+   * Appends batches that a leader has written, with their offsets and epochs unchanged. Batches that the log already
+   * holds are rejected as "unexpected-offset", not skipped. One fetch may span more than one of the leader's segments;
+   * it all goes into one segment here.
    */
   appendAsFollower(records: Uint8Array): AppendResult {
     return this.#appender.appendAsFollower(records);
@@ -290,7 +293,7 @@ export class PartitionLog {
     this.#hooks.onOffline();
   }
 
-  /** Notes that the segment with `offset` has other bytes than were written. It is not read until it is checked. */
+  /** Records that the segment containing `offset` is corrupt. The segment is not read until it is checked. */
   noteDamage(what: string, offset: number): void {
     if (this.#offline !== null || this.#closed) return;
     const segment = this.segments.list[this.segments.indexOf(offset)]!;
@@ -311,7 +314,7 @@ export class PartitionLog {
     this.reportDamage(`its end is missing, at least ${rangeText({ from: this.logEndOffset, to: offset })}`);
   }
 
-  /** Tells the operator and the owner of damage that {@link integrity} has. */
+  /** Reports damage recorded in {@link integrity} to the operator and the log's owner. */
   reportDamage(what: string): void {
     this.#damage = what;
     this.context.report({ kind: "damaged", log: this.name, message: `log ${this.name} is damaged: ${what}` });
@@ -328,8 +331,8 @@ export class PartitionLog {
   }
 
   /**
-   * Moves the log end offset ahead, and leaves the offsets between to a repair; `epochs` are those of a log that has
-   * them. Nothing may be appended until it resolves. Throws DiskError.
+   * Advances the log end offset, and leaves the skipped offsets to a repair; `epochs` come from a log that has these
+   * offsets. Nothing may be appended until it resolves. Throws DiskError.
    */
   async skipTo(offset: number, epochs: readonly EpochEntry[]): Promise<void> {
     const state = this.#state;
@@ -337,7 +340,7 @@ export class PartitionLog {
     if (range.from >= offset || this.isBusy) return;
     this.integrity.add(range);
     try {
-      // A crash must not leave the gap without its record.
+      // A crash must not leave the gap unrecorded.
       await this.saveInventory();
       if (this.isBusy) return;
       state.logEndOffset = offset;
@@ -393,7 +396,10 @@ export class PartitionLog {
     return this.#parts.flusher.flushedTo(offset);
   }
 
-  /** Like {@link flush}, and the names of its directory and files survive too, although nothing was appended. */
+  /**
+   * Like {@link flush}, but also makes the names of the log's directory and files durable, even if nothing was
+   * appended.
+   */
   async flushWithNames(): Promise<boolean> {
     if (!await this.flush()) return false;
     await this.#parts.flusher.syncDirectories();
@@ -436,8 +442,8 @@ export class PartitionLog {
   }
 
   /**
-   * Cuts the log so that it ends at or, where that is within a batch, before `offset`. Resolves when neither what
-   * was cut off nor what described it comes back after a crash.
+   * Truncates the log at `offset`, or before the batch that contains it. Resolves when a crash can bring back neither
+   * the removed records nor their metadata.
    */
   truncateTo(offset: number): Promise<void> {
     return this.#truncation.truncateTo(offset);
@@ -445,7 +451,7 @@ export class PartitionLog {
 
   /**
    * Removes everything and restarts at `offset`, for a follower whose next offset its leader has deleted. `producers`
-   * is the snapshot of those that wrote before; empty for none.
+   * is the snapshot of the earlier producers; empty for none.
    */
   truncateFullyAndStartAt(offset: number, producers: Uint8Array = new Uint8Array(0)): Promise<void> {
     return this.#truncation.truncateFullyAndStartAt(offset, producers);
@@ -456,7 +462,7 @@ export class PartitionLog {
     return this.#truncation.holdOff(task);
   }
 
-  /** Puts a compacted segment in the place of some neighbours. Throws DiskError; then nothing has changed. */
+  /** Replaces some adjacent segments with a compacted segment. Throws DiskError; then nothing has changed. */
   replaceSegments(old: readonly Segment[], compacted: Segment): void {
     this.#parts.segments.replace(old, compacted, this.#config.fileDeleteDelayMs);
     this.#parts.tail.dropSegments(old);
@@ -472,16 +478,16 @@ export class PartitionLog {
     this.#parts.producers.expire(nowMs, expirationMs);
   }
 
-  /** Removes what retention gives up: all segments that end at or before `offset`. */
+  /** Removes the expired segments: all that end at or before `offset`. */
   expireTo(offset: number, deleteDelayMs: number): void {
     if (offset <= this.logStartOffset) return;
     let end = offset;
     try {
-      // The active segment cannot go while it is written.
+      // The active segment cannot be removed while it is written.
       if (offset > this.active.baseOffset) this.roll();
     } catch (error) {
       refuseFailure(this, error);
-      // Those before it make room for the next one.
+      // Removing the earlier segments makes room for the next segment.
       end = this.active.baseOffset;
     }
     this.raiseLogStartOffset(end, { deleteDelayMs });
@@ -512,7 +518,7 @@ export class PartitionLog {
 
   /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
-    // The runner times what comes after the first yield, and a few segments fill a turn.
+    // The runner measures time only after the first yield, and a few segments fill a turn.
     yield;
     try {
       for (const _ of this.#parts.segments.removeBefore(() => this.logStartOffset, deleteDelayMs)) {
@@ -537,7 +543,7 @@ export class PartitionLog {
 
   /** Flushes, writes the files that a start without recovery needs, and closes. False when that was not possible. */
   async close(): Promise<boolean> {
-    // In the middle of being cut it may have no segment at all.
+    // During a truncation the log may have no segment at all.
     await this.#truncation.completed;
     const isClean = this.#offline === null && await closeCleanly(this, this.#parts);
     this.abandon();

@@ -74,7 +74,7 @@ function blockAt(lines: readonly string[], start: number): Found {
   return { block: { kind: "paragraph", text: spansOf(part.join(" ")) }, end };
 }
 
-/** What belongs to an item is indented as far as its first word. */
+/** The content of an item is indented as far as the item's first word. */
 function itemsOf(lines: readonly string[]): Block[][] {
   const items: string[][] = [];
   let indent = 0;

@@ -10,7 +10,7 @@ export interface ManualPage {
   load(): Promise<{ readonly default: string }>;
 }
 
-/** First the pages for those who write programs, then in the order in which an operator needs them. */
+/** First the pages for developers, then the others in the order in which an operator needs them. */
 export const manualPages: readonly ManualPage[] = [
   {
     name: "clients",

@@ -8,7 +8,7 @@ import type { BrokerImage, PartitionImage } from "./image.ts";
 export const UNASSIGNED_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
 /** `DirectoryId.LOST`: the directory is known to be gone. */
 export const LOST_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAg" as Uuid;
-/** `DirectoryId.MIGRATING`: the broker has not said yet. */
+/** `DirectoryId.MIGRATING`: the broker has not reported the directory yet. */
 const MIGRATING_DIRECTORY = ZERO_UUID;
 
 /** Whether a directory of a broker is online, as far as is known. A broker of an old version names no directories. */
@@ -16,7 +16,7 @@ export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean
   return isDirectoryIn(broker.logDirs, directory);
 }
 
-/** Whether a directory can be one of `logDirs`, which a broker of an old version does not name. */
+/** Whether a directory can be one of `logDirs`. A broker of an old version reports no `logDirs`. */
 export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false;
   return logDirs.length === 0 || directory === UNASSIGNED_DIRECTORY || directory === MIGRATING_DIRECTORY ||

@@ -41,8 +41,9 @@ export interface BrokerImage {
   /** Directories whose disk is nearly full: their replicas lead, and are in sync, only when there are no others. */
   readonly fullLogDirs: readonly Uuid[];
   /**
-   * The epoch of an earlier process, when this process has shown that it has all of its records. It may end before it
-   * learns its own epoch, and then its successor shows the same. -1 for none, and once the broker was unfenced.
+   * The epoch of an earlier process, if this process has proved that it has all records of that process. This process
+   * may exit before it learns its own epoch; its successor then presents the same earlier epoch. -1 for none, and once
+   * the broker was unfenced.
    */
   readonly inheritedEpoch: number;
   /** The same for all brokers on one machine, whatever their addresses; empty when unknown. */

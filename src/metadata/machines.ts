@@ -2,7 +2,7 @@
 
 import type { BrokerImage, EndpointImage } from "./image.ts";
 
-/** The failure domain of a broker: its machine or, when it does not tell, its host. */
+/** The failure domain of a broker: its machine, or its host if it reports no machine. */
 export function machineOf(broker: BrokerImage, listener: string | null): string {
   return broker.machine || (peerEndpoint(broker, listener)?.host ?? String(broker.id));
 }
@@ -22,8 +22,8 @@ export interface Neighbourhood {
 }
 
 /**
- * How many replicas an internal topic can have on these brokers: one on each, or one a machine where each core has a
- * broker, because those of one machine fail together.
+ * How many replicas an internal topic can have on these brokers: one per broker, or one per machine if each core has a
+ * broker, because the brokers of one machine fail together.
  */
 export function replicaPlaces(brokers: readonly BrokerImage[], configs: Neighbourhood): number {
   if (configs["broker.cores"] === "1") return brokers.length;

@@ -180,7 +180,7 @@ function bitAt(hash: number, shift: number): number {
   return 1 << ((hash >>> shift) & MASK);
 }
 
-/** The node itself for its owner, a copy for all others. */
+/** Returns the node itself if `owner` owns it, otherwise a copy. */
 function own<K, V>(node: Branch<K, V>, owner: Owner): Branch<K, V> {
   return node.owner === owner ? node : new Branch(owner, node.bitmap, node.slots.slice());
 }
@@ -218,7 +218,7 @@ function split<K extends Key, V>(
   return put(put(new Branch<K, V>(owner, 0, []), first, shift, owner), second, shift, owner);
 }
 
-/** Removes a key that is there. */
+/** Removes an existing key. */
 function remove<K extends Key, V>(
   node: Branch<K, V>,
   key: K,

@@ -1,7 +1,7 @@
 /**
- * Nodes that an operator has removed from the cluster for good. Their processes may start again, with the machine or
- * its service, but must not join until they are told to. The metadata log stores this as a config of the node,
- * because Kafka keeps configs that it does not know.
+ * Nodes that an operator has permanently removed from the cluster. Their processes may restart with the machine or its
+ * service, but must not join without an explicit request. The metadata log stores the removal as a config of the node,
+ * because Kafka keeps unknown configs.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";

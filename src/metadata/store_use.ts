@@ -1,6 +1,6 @@
 /**
- * The metadata about a cluster's remote storage. They are configs of a broker that cannot exist: Kafka keeps and
- * ignores those, and no request can change them.
+ * The metadata about a cluster's remote storage. It is stored as configs of a broker that cannot exist: Kafka keeps and
+ * ignores such configs, and no request can change them.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
@@ -25,7 +25,7 @@ const NAMES = {
 
 const parsed = new WeakMap<ReadonlyMap<string, string>, StoreUse>();
 
-/** The same object until the values change. */
+/** Returns the same object until the values change. */
 export function storeUseOf(image: MetadataImage): StoreUse {
   const configs = brokerConfigs(image, RESOURCE);
   let use = parsed.get(configs);

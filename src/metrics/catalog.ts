@@ -23,13 +23,13 @@ import type {
 import type { Traffic } from "./traffic.ts";
 
 export interface Metric {
-  /** With the unit last, and `_total` behind it for counters. */
+  /** Ends with the unit, followed by `_total` for counters. */
   readonly name: string;
   readonly type: "counter" | "gauge" | "histogram";
   /** One sentence. */
   readonly help: string;
   readonly labels: readonly string[];
-  /** The MBean of Kafka that tells the same or most of it; null when Kafka has none. */
+  /** Kafka's MBean with the same or nearly the same information; null when Kafka has none. */
   readonly jmx: string | null;
 }
 
@@ -127,7 +127,7 @@ const traffic = [
 
 export const trafficKinds = traffic.map(([kind]) => kind);
 
-/** The metrics of all kinds of traffic, of things that have some. */
+/** The metrics for all kinds of traffic, for anything that has traffic. */
 function trafficMetrics<Sample>(
   scope: string,
   { of, labels, read }: {
@@ -394,7 +394,7 @@ export const gossipMetrics: Metrics<GossipSample> = [
   }),
 ];
 
-/** What every node tells, whether it is the active controller or not. */
+/** The metrics that every node reports, whether it is the active controller or not. */
 export const activeControllerMetrics: Metrics<{ readonly isActive: boolean }> = [
   gauge("sluice_controller_active", {
     help: "Whether this node is the active controller.",

@@ -3,7 +3,7 @@
  * period follow from the counts before and after it.
  */
 
-/** The upper ends of the buckets for latencies, in milliseconds; there is one more for all that is longer. */
+/** The upper bounds of the latency buckets, in milliseconds; one more bucket holds all longer durations. */
 const LATENCY_BOUNDS_MS: readonly number[] = [
   ...[0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500],
   ...[1_000, 2_500, 5_000, 10_000, 30_000],
@@ -11,7 +11,7 @@ const LATENCY_BOUNDS_MS: readonly number[] = [
 
 export class Histogram {
   readonly boundsMs: readonly number[];
-  /** How many durations were at most the bound of the same index and more than the one before. */
+  /** For each bucket, the number of durations above the previous bound and at most its own bound. */
   readonly counts: Float64Array;
   sumMs = 0;
 

@@ -11,17 +11,17 @@ export class PartitionTotals {
   underReplicated = 0;
   underMinIsr = 0;
   atMinIsr = 0;
-  /** Those whose log directory failed. */
+  /** Replicas whose log directory failed. */
   offlineReplicas = 0;
-  /** Those that lack records. */
+  /** Partitions with missing records. */
   readonly damaged: PartitionSample[] = [];
   reassigning = 0;
   /** The most records that any replica is behind its leader. */
   maxLag = 0;
   waitingFetches = 0;
-  /** Those with a transaction that is open for longer than any may be. */
+  /** Partitions with a transaction that has been open for longer than the allowed maximum. */
   withLateTransaction = 0;
-  /** What the logs take, by log directory. */
+  /** The size of the logs, by log directory. */
   readonly logBytes = new Map<string, number>();
 
   add(one: PartitionSample): void {

@@ -7,7 +7,10 @@ import type { Metric, Metrics, Reading } from "./catalog.ts";
 import type { PartitionTotals } from "./partition_totals.ts";
 import type { BrokerCounters, Traffic } from "./traffic.ts";
 
-/** Durations by size. `counts[i]` are those of at most `boundsMs[i]`; the last count is of all longer ones. */
+/**
+ * A histogram of durations. `counts[i]` counts durations of at most `boundsMs[i]`; the last count covers all longer
+ * ones.
+ */
 export interface HistogramSample {
   readonly boundsMs: ArrayLike<number>;
   readonly counts: ArrayLike<number>;
@@ -17,7 +20,7 @@ export interface HistogramSample {
 /** The phases of a request, in their order. */
 export type RequestPhase = "queue" | "local" | "remote" | "response_queue" | "send";
 
-/** What happened to the requests of one API. */
+/** The request statistics of one API. */
 export interface ApiSample {
   /** As Kafka names it, such as "Produce". */
   readonly name: string;
@@ -27,7 +30,7 @@ export interface ApiSample {
   /** From the last byte of a request to the last byte of its response. */
   readonly total: HistogramSample;
   readonly phases: Readonly<Record<RequestPhase, HistogramSample>>;
-  /** Answers with an error, by its name, such as "NOT_LEADER_OR_FOLLOWER"; one for each error in an answer. */
+  /** Error counts by name, such as "NOT_LEADER_OR_FOLLOWER"; each error in a response counts once. */
   readonly errors: ReadonlyMap<string, number>;
 }
 
@@ -36,20 +39,20 @@ export interface ConnectionSample {
   readonly opened: number;
   /** Refused for a limit. */
   readonly refused: number;
-  /** Closed because of what their client sent. */
+  /** Connections closed because their client sent invalid data. */
   readonly protocolErrors: number;
   readonly logins: number;
   readonly failedLogins: number;
 }
 
-/** Who this node is, and how it is. */
+/** The identity and state of this node. */
 export interface NodeSample {
   readonly id: number;
   readonly clusterId: string;
   readonly version: string;
   readonly roles: readonly string[];
   readonly checks: readonly { readonly name: string; readonly status: string }[];
-  /** How many have no metrics of their own, because they would be too many. */
+  /** How many partitions have no metrics of their own, because there would be too many metrics. */
   readonly leftOutPartitions: number;
   readonly leftOutGroupPartitions: number;
 }
@@ -58,7 +61,7 @@ export interface NodeSample {
 export interface ThrottleSample {
   /** How many times a client was throttled. */
   readonly heldBack: number;
-  /** The bytes that counted. */
+  /** The bytes counted against the quota. */
   readonly bytes: number;
 }
 
@@ -70,7 +73,7 @@ export interface GossipSample {
   readonly sentBytes: number;
   /** Datagrams that were not from this cluster. */
   readonly dropped: number;
-  /** The other nodes by what is believed of them; `unheard`: no answer ever got through. */
+  /** The other nodes by their presumed state; `unheard` means that no response has ever arrived. */
   readonly members: Readonly<Record<"alive" | "suspect" | "dead" | "unheard", number>>;
 }
 
@@ -85,11 +88,11 @@ export interface PartitionSample {
   readonly isReassigning: boolean;
   /** Whether its log cannot be used. */
   readonly isOffline: boolean;
-  /** The offsets that it lacks, without `to`: lost when no copy exists, otherwise waiting for a repair. */
+  /** The missing offset ranges, with `to` exclusive: lost when no copy exists, otherwise waiting for a repair. */
   readonly damage: readonly { readonly from: number; readonly to: number; readonly isLost: boolean }[];
   readonly logStartOffset: number;
   readonly highWatermark: number;
-  /** On the leader: whether a transaction is open for longer than any may be. */
+  /** On the leader: whether a transaction has been open for longer than the allowed maximum. */
   readonly hasLateTransaction: boolean;
   readonly logEndOffset: number;
   readonly sizeBytes: number;
@@ -143,11 +146,11 @@ export interface QuorumSample {
   readonly highWatermark: number;
   readonly logEndOffset: number;
   readonly appliedOffset: number;
-  /** How far what is applied lies behind what is committed, in milliseconds. */
+  /** How far the applied metadata lags behind the committed metadata, in milliseconds. */
   readonly applyLagMs: number;
   readonly elections: number;
   readonly commitLatency: HistogramSample;
-  /** Of the others, on the leader; empty elsewhere. */
+  /** The other replicas, on the leader; empty elsewhere. */
   readonly replicas: readonly {
     readonly id: number;
     readonly isVoter: boolean;
@@ -156,7 +159,7 @@ export interface QuorumSample {
   }[];
 }
 
-/** What the active controller sees; null elsewhere. */
+/** The view of the active controller; null elsewhere. */
 export interface ControllerSample {
   readonly activeBrokers: number;
   readonly fencedBrokers: number;
@@ -175,15 +178,15 @@ export interface ProcessSample {
   readonly heapTotalBytes: number;
   readonly externalBytes: number;
   readonly loopDelay: HistogramSample;
-  /** The longest turns of late in milliseconds, by what took them. */
+  /** The longest recent turns of the event loop in milliseconds, by the name of the work. */
   readonly longestTurns: ReadonlyMap<string, number>;
 }
 
-/** What the HTTP server was asked. */
+/** The request statistics of the HTTP server. */
 export interface HttpSample {
   /** Requests that are being answered now. */
   readonly active: number;
-  /** Answers by the first digit of their status; the others are 0. */
+  /** Response counts by the first digit of the status; the other entries are 0. */
   readonly answers: ArrayLike<number>;
 }
 
@@ -193,7 +196,7 @@ export interface HttpSample {
 export interface MetricsSource {
   apis(): Iterable<ApiSample>;
   connections(): ConnectionSample;
-  /** Those of the broker; all zero where there is none. */
+  /** The broker's counters; all zero on a node without a broker. */
   counters(): Readonly<BrokerCounters>;
   partitions(): Iterable<PartitionSample>;
   /** The rows that read the samples of {@link partitions} and {@link groups}. */
@@ -203,7 +206,7 @@ export interface MetricsSource {
   /** Yields null now and then while the partitions of a large group are read. */
   groups(): Iterable<GroupSample | null>;
   disks(totals: PartitionTotals): readonly DiskSample[];
-  /** Null on a node that only asks the quorum of others. */
+  /** Null on a node that only sends requests to the quorum of other nodes. */
   quorum(): QuorumSample | null;
   /** Null where it is off. */
   gossip(): GossipSample | null;

@@ -10,7 +10,7 @@ export const contentTypes: Readonly<Record<MetricsFormat, string>> = {
   openmetrics: "application/openmetrics-text; version=1.0.0; charset=utf-8",
 };
 
-/** The format that an Accept header asks for most; plain text when it does not care. */
+/** The format that an Accept header prefers; plain text when it has no preference. */
 export function formatFor(accept: string | null): MetricsFormat {
   let best = { format: "prometheus" as MetricsFormat, weight: 0 };
   for (const range of (accept ?? "").split(",")) {
@@ -46,7 +46,7 @@ export function labelsText(names: readonly string[], values: LabelValues): strin
 export class MetricsText {
   readonly #format: MetricsFormat;
   #text = "";
-  /** What lines of the current metric begin with. */
+  /** The prefix of the current metric's lines. */
   #name = "";
   /** The names of its labels. */
   #labels: readonly string[] = [];
@@ -60,7 +60,7 @@ export class MetricsText {
     return this.#text.length;
   }
 
-  /** What was collected since the last call. */
+  /** Returns the text collected since the last call. */
   take(): string {
     const text = this.#text;
     this.#text = "";

@@ -1,16 +1,16 @@
 /** Counters of the traffic of each partition and of the broker as a whole. */
 
-/** What came in and went out since this process took up the partition, or started. */
+/** The incoming and outgoing traffic since this process took over the partition, or since it started. */
 export class Traffic {
   bytesIn = 0;
   recordsIn = 0;
-  /** Appends that were asked for, refused ones included. */
+  /** Requested appends, including rejected ones. */
   produceRequests = 0;
   failedProduceRequests = 0;
   /** To consumers. */
   bytesOut = 0;
   recordsOut = 0;
-  /** Reads that consumers were answered, refused ones included. */
+  /** Reads by consumers that got a response, including rejected ones. */
   fetchRequests = 0;
   failedFetchRequests = 0;
   /** From the leader. */
@@ -19,17 +19,17 @@ export class Traffic {
   replicationBytesOut = 0;
 }
 
-/** What a reader got of a partition. */
+/** The data that a reader received from a partition. */
 export interface Delivery {
   readonly bytes: number;
-  /** How far the reader got with it, in offsets. */
+  /** How far the reader advanced, in offsets. */
   readonly records: number;
   readonly isFailure: boolean;
   /** Whether the reader is a follower. */
   readonly isReplica: boolean;
 }
 
-/** What happened on a broker, to whichever partition. Those that are gone still count. */
+/** The counters of a broker over all its partitions, including partitions that it no longer has. */
 export class BrokerCounters {
   readonly traffic = new Traffic();
   isrShrinks = 0;
@@ -37,7 +37,9 @@ export class BrokerCounters {
   failedIsrUpdates = 0;
   /** Produce requests that wait for other replicas or for the disk now. */
   waitingProduces = 0;
-  /** The deployed stream programs that this broker runs or restarts, by name: whether each fails now. */
+  /**
+   * The deployed stream programs that this broker runs or restarts, by name; true if the program is currently failing.
+   */
   readonly programs = new Map<string, boolean>();
 
   /** An append of a producer succeeded. */
@@ -66,13 +68,13 @@ export class BrokerCounters {
     if (partition !== undefined) countRead(partition, delivery);
   }
 
-  /** A follower took in what its leader sent. */
+  /** A follower accepted data from its leader. */
   onReplicated(partition: Traffic, bytes: number): void {
     partition.replicationBytesIn += bytes;
     this.traffic.replicationBytesIn += bytes;
   }
 
-  /** The in-sync replicas of a partition that is led here are others. */
+  /** The ISR changed for a partition that this broker leads. */
   onIsr(before: readonly number[], after: readonly number[]): void {
     if (before.some((id) => !after.includes(id))) this.isrShrinks++;
     if (after.some((id) => !before.includes(id))) this.isrExpands++;

@@ -52,7 +52,7 @@ export async function applyAtStart(
   }
 }
 
-/** Other nodes may still start, or apply the same file at this moment. */
+/** Other nodes may still be starting, or may be applying the same file right now. */
 function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
   // A subject that another node is just registering lacks its settings, or some of its history.

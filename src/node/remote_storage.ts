@@ -1,4 +1,4 @@
-/** The parts of a node that use remote storage. Only a node that has it loads this file. */
+/** The parts of a node that use remote storage. Only a node with remote storage loads this file. */
 
 import { ClusterStore } from "../broker/tiering/cluster_store.ts";
 import { StoreFollower } from "../broker/tiering/follow_store.ts";

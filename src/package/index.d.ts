@@ -1,3 +1,3 @@
-/** The same for programs that name this file. */
+/** The same declarations, for programs that refer to this file by name. */
 
 export * from "./index.cjs";

@@ -2,8 +2,8 @@
 // deno-lint-ignore-file
 
 /**
- * A topic as a table that every instance has whole, for joins with records of any partition. It is read from
- * its beginning before the program starts, and then followed, not in step with the streams.
+ * A topic as a table of which every instance has a full copy, for joins with records of any partition. It is read from
+ * its beginning before the program starts, and then followed independently of the streams.
  */
 declare function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,
@@ -37,26 +37,26 @@ interface Named<Key extends SerdeName, Value extends SerdeName> {
 }
 
 declare class GlobalKTable<K, V> {
-  /** Tells the compiler the types: nothing has this field. */
+  /** Only carries the types for the compiler: no object has this field. */
   readonly types?: readonly [K, V];
 }
 
 interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The name of the store; its changelog is the topic `APPLICATION-NAME-changelog`. Unless it is set, the name consists
-   * of the first topic of the stream, the operator, and a number from the second of a kind on. An operator that is
-   * inserted before others of its kind renames their stores, and they lose their state.
+   * The name of the store; its changelog is the topic `APPLICATION-NAME-changelog`. The default name consists of the
+   * stream's first topic and the operator, plus a number for the second and later operators of the same kind. Inserting
+   * an operator before others of its kind renames their stores, and they lose their state.
    */
   readonly store?: string;
 }
 
-/** The serdes for keys and values. One that is left out stays as it was. */
+/** The serdes for keys and values. An omitted serde stays unchanged. */
 interface SerdeOptions<K, V> {
   readonly key?: SerdeOf<K>;
   readonly value?: SerdeOf<V>;
 }
 
-/** A serde of T, or the name of one. JSON can be any type: what the program says it is. */
+/** A serde of T, or the name of one. JSON can be any type that the program declares. */
 type SerdeOf<T> = Serde<T> | Serde<NonNullable<T>> | NameFor<T>;
 
 /** A serde never gets null, which is a missing key or a tombstone. */
@@ -71,7 +71,7 @@ interface Serde<T> {
     headers: readonly Header[],
   ) => Promise<void> | null;
   readonly beforeWriting?: ((topic: string) => Promise<void> | null) | undefined;
-  /** The serde for stores and internal topics, if it is another one. */
+  /** The serde for stores and internal topics, if it differs from this one. */
   readonly inner?: Serde<T>;
   /** Set where a schema of the registry writes the keys or values of topics. */
   readonly schema?: SchemaChoice;
@@ -86,7 +86,7 @@ interface Header {
 
 /** The schema that writes keys or values. Bytes that are read have the id of their schema. */
 interface SchemaChoice {
-  /** Its newest version when the program starts; that of `TOPIC-value` or `TOPIC-key` unless it is set. */
+  /** The subject whose newest version at the program's start is used; `TOPIC-value` or `TOPIC-key` by default. */
   readonly subject?: string;
   /** The name of a Protobuf message that is not the first one of its schema. */
   readonly message?: string;
@@ -102,7 +102,7 @@ type NameFor<T> = unknown extends T ? SerdeName
 
 /**
  * The records of a topic, from its beginning when the program is new. Keys are text and values JSON unless `options`
- * say otherwise. One that cannot be parsed ends the program, or goes to the dead-letter topic.
+ * say otherwise. A record that cannot be parsed ends the program, or goes to the dead-letter topic.
  */
 declare function stream<Value extends SerdeName, Key extends SerdeName = "text">(
   topics: Topics,
@@ -153,7 +153,7 @@ declare class KStream<K, V> {
   selectKey<K2>(mapper: (value: V, key: K) => K2): KStream<K2, V>;
   /** Calls `look` with each record, and passes the record on. */
   peek(look: (value: V, key: K) => void): KStream<K, V>;
-  /** Calls `look` with each record. After a crash it is called again for the last ones. */
+  /** Calls `look` with each record. After a crash it is called again for the last records. */
   foreach(look: (value: V, key: K) => void): void;
   /** Sends each record to the first of several branches that accepts it. */
   split(): Branches<K, V>;
@@ -217,8 +217,8 @@ declare class KStream<K, V> {
     windows: JoinWindows,
   ): KStream<K, R>;
   /**
-   * Runs custom code with its own stores and timers. Each store has a changelog. When the function for the records is a
-   * generator, the records that it yields are passed on, and give the result its types.
+   * Runs custom code with its own stores and timers. Each store has a changelog. When the record function is a
+   * generator, the records that it yields are passed on and determine the types of the result.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -240,7 +240,7 @@ declare class KStream<K, V> {
 }
 
 interface AsyncOptions {
-  /** How many records may wait at a time: 16 unless said here. */
+  /** How many records may wait at a time; 16 by default. */
   readonly concurrency?: number;
   /** How long a call may take before its record fails; at most, and by default, 3/4 of the transaction timeout. */
   readonly timeout?: Duration;
@@ -252,7 +252,7 @@ type Duration = number | string;
 
 /** Sends each record to the first branch whose predicate accepts it, and drops the others. */
 declare class Branches<K, V> {
-  /** The records that `predicate` accepts and no earlier branch has. */
+  /** The records that `predicate` accepts and no earlier branch has accepted. */
   branch<W extends V>(predicate: (value: V, key: K) => value is W): KStream<K, W>;
   branch(predicate: (value: V, key: K) => boolean): KStream<K, V>;
   /** The records that no earlier branch accepts. */
@@ -260,15 +260,15 @@ declare class Branches<K, V> {
 }
 
 interface RepartitionOptions<K, V> extends GroupOptions<K, V>, PartitionerOptions<K, V> {
-  /** As many as its sources have when left out. */
+  /** Defaults to the number of partitions of the sources. */
   readonly partitions?: number;
 }
 
 /** How records are written to a repartition topic. */
 interface GroupOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The topic is called `APPLICATION-NAME-repartition`. Unless it is set, the name consists of the topic that the
-   * stream begins with, the operator, and a number from the second of a kind on.
+   * The topic is called `APPLICATION-NAME-repartition`. The default name consists of the stream's first topic and the
+   * operator, plus a number for the second and later operators of the same kind.
    */
   readonly name?: string;
 }
@@ -401,7 +401,7 @@ type ProcessorStores = Readonly<Record<string, StoreOf<any, any>>>;
 
 /** A store that a processor declares. */
 interface StoreOf<K, V> extends HistoryOptions<K, V> {
-  /** Tells the compiler the types: nothing has this field. */
+  /** Only carries the types for the compiler: no object has this field. */
   readonly types?: readonly [K, V];
 }
 
@@ -459,7 +459,7 @@ interface WindowStateStore<K, V> {
   delete(key: K, timeMs: number): void;
   /** The rows of a key from one time to another, both included, the oldest first. */
   fetch(key: K, fromMs: number, toMs: number): Iterable<[timeMs: number, value: V]>;
-  /** The same for all keys. */
+  /** The rows of all keys from one time to another, both included. */
   fetchAll(fromMs: number, toMs: number): Iterable<[key: K, timeMs: number, value: V]>;
 }
 
@@ -528,7 +528,7 @@ interface Suppressed {
   readonly ms: number;
   readonly maxRecords: number;
   readonly maxBytes: number;
-  /** Whether the oldest changes go on when there are more; the task ends otherwise. */
+  /** Whether the oldest changes are passed on when the limit is exceeded; otherwise the task fails. */
   readonly emitsEarly: boolean;
 }
 
@@ -536,8 +536,8 @@ interface WindowOptions {
   /** How long after its end a window accepts late records; 0 when left out. */
   readonly grace?: Duration;
   /**
-   * Whether each change of a window is a result, as by default, or only its final value. That is lost, as in Kafka
-   * Streams, when time moves on by more than the window and its grace at once: `suppress(untilWindowCloses())` keeps it.
+   * Whether a window emits each change (the default) or only its final value. As in Kafka Streams, the final value is
+   * lost when time jumps by more than the window plus its grace; `suppress(untilWindowCloses())` keeps it.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -590,16 +590,18 @@ interface Window {
 
 /**
  * The records of a stream, grouped by key and session. A record between two sessions merges them: their results are
- * removed, and aggregates need a function that merges. Aggregates skip records without a key, and late ones whose
- * session ended more than the gap and its `grace` ago. Results stay in a store with a changelog until they are that
- * old.
+ * removed, and aggregates need a merge function. Aggregates skip records without a key, and late records whose session
+ * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog until they are that old.
  */
 declare class SessionWindowedStream<K, V> {
   /** Counts the records of each session. */
   count(options?: StoreOptions<K, number>): KTable<Windowed<K>, number>;
   /** Combines all values, starting with the first one. */
   reduce(reducer: (all: V, value: V, key: K) => V, options?: StoreOptions<K, V>): KTable<Windowed<K>, V>;
-  /** As {@link reduce}, with a function that makes the first value, and `merger` for those of two sessions. */
+  /**
+   * As {@link reduce}, with a function that makes the first value, and `merger` to combine the aggregates of two
+   * sessions.
+   */
   aggregate<A>(
     initializer: () => A,
     aggregator: (aggregate: A, value: V, key: K) => A,
@@ -615,7 +617,7 @@ interface TimeWindows extends Window {
   readonly kind: "time";
   readonly sizeMs: number;
   readonly advanceMs: number;
-  /** When the first one begins. */
+  /** The start of the first window. */
   readonly startMs: number;
 }
 
@@ -654,7 +656,7 @@ interface CogroupedWindows<K, A> {
 
 /** How near in time two records must be to be joined. */
 interface JoinWindows {
-  /** The difference of their timestamps may be up to this. */
+  /** The maximum difference between their timestamps. */
   readonly within: Duration;
   /** How much earlier the other record may be, if that is not `within`. */
   readonly before?: Duration;
@@ -742,7 +744,7 @@ declare function untilWindowCloses(
 /** Keys of sessions as Kafka Streams' `SessionWindowedSerde` writes them. */
 declare function sessionWindowed<K>(key: SerdeOf<K>): Serde<Windowed<K>>;
 
-/** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the size is not among the bytes. */
+/** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the window size is not serialized. */
 declare function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed<K>>;
 
 /** Windows of a size, a new one beginning each `advance`: a record is in several. */
@@ -777,7 +779,7 @@ interface QueriedStore<V, K> {
     readonly to?: K;
     readonly limit?: number;
   }): Promise<StoreRow<V, K>[]>;
-  /** The windows that start in a time, or the sessions that end in it; of one key, or of all. */
+  /** The windows that start in a time range, or the sessions that end in it; of one key, or of all keys. */
   windows(options?: {
     readonly key?: K;
     readonly sinceMs?: number;
@@ -820,15 +822,15 @@ interface StreamEvents {
   state: StreamState;
   /** The tasks that this instance runs now, such as `0_3`. */
   tasks: readonly string[];
-  /** A problem that the instance goes on after. Without a listener it is printed on standard error. */
+  /** A problem that does not stop the instance. Without a listener it is printed on standard error. */
   warning: string;
   /** The error that has ended the instance. Without a listener it is printed on standard error. */
   error: Error;
 }
 
 /**
- * Runs what `declare` declares: a function that calls `stream` and `table`, or `() => import("./app.ts")`. Resolves when
- * the instance has joined its group, and rejects when it cannot start.
+ * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
+ * import("./app.ts")`. Resolves when the instance has joined its group, and rejects when it cannot start.
  */
 declare function start(declare: () => unknown, options: StartOptions): Promise<RunningStream>;
 
@@ -853,22 +855,25 @@ interface StartOptions {
   readonly configs?: Readonly<Record<string, string | number | boolean>>;
 }
 
-/** Runs what `declare` declares: a function that calls `stream` and `table`, or `() => import("./app.ts")`. */
+/**
+ * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
+ * import("./app.ts")`.
+ */
 declare function testStream(declare: () => unknown, options?: TestOptions): Promise<StreamTest>;
 
 interface TestOptions {
   /** Names the internal topics. */
   readonly applicationId?: string;
-  /** What the clock shows at first, in milliseconds since 1970. */
+  /** The initial time of the clock, in milliseconds since 1970. */
   readonly startMs?: number;
-  /** After so long without a record, the time of windows follows the clock, as with `--idle-timeout`. */
+  /** After this time without a record, the time of windows follows the clock, as with `--idle-timeout`. */
   readonly idleTimeout?: Duration;
 }
 
 interface StreamTest {
   /** How many records have come too late for a window, a join or a history. */
   readonly lateRecords: number;
-  /** The different warnings so far, as of a null key or a rounded integer. */
+  /** The distinct warnings so far, such as for a null key or a rounded integer. */
   readonly warnings: readonly string[];
   /** Gives a record to the program; resolves when it has been processed, and rejects when the program fails. */
   send(topic: string, record: TestInput): Promise<void>;

@@ -17,7 +17,7 @@ export interface BalanceBroker {
   readonly rack: string | null;
   /** Brokers with the same host fail together. */
   readonly host: string;
-  /** A broker that is down keeps what it has and gets nothing: it may come back. */
+  /** A broker that is down keeps its replicas and gets no new ones: it may come back. */
   readonly isAlive: boolean;
   /** Its share relative to the others; 1 when it is not given, 0 to move everything away. */
   readonly weight?: number;
@@ -36,7 +36,7 @@ export interface BalancePartition {
   readonly sizeBytes?: number;
   /** The traffic of its leader, when it is known: then no broker has far more than its share. */
   readonly bytesPerSecond?: number;
-  /** It counts, but does not move. */
+  /** The partition counts towards the load, but does not move. */
   readonly isFixed?: boolean;
 }
 
@@ -56,7 +56,7 @@ export interface PartitionMove {
 }
 
 export interface BalanceOptions {
-  /** The most partitions that change; the next plan continues. */
+  /** The maximum number of partitions to change; the next plan continues from there. */
   readonly maxMoves?: number;
   /** False keeps the preferred leaders of partitions whose replicas do not move. */
   readonly balanceLeaders?: boolean;
@@ -72,7 +72,10 @@ export function planBalance(cluster: BalanceInput, options: BalanceOptions = {})
   return finish(balanceSteps(cluster, options));
 }
 
-/** The same in steps, so that callers can do other work in between. The last step returns the moves. */
+/**
+ * Like {@link planBalance}, but in steps, so that callers can do other work in between. The last step returns the
+ * moves.
+ */
 export function* balanceSteps(
   cluster: BalanceInput,
   options: BalanceOptions = {},
@@ -106,8 +109,8 @@ export function planDrain(cluster: BalanceInput, brokerId: number): readonly Par
 }
 
 /**
- * The moves that give each partition of the named topics the number of replicas that it says there, without moving
- * existing ones. A partition gets fewer when there are not enough live brokers.
+ * The moves that give each partition of the named topics the requested number of replicas, without moving existing
+ * ones. A partition gets fewer when there are not enough live brokers.
  */
 export function planGrowth(
   cluster: BalanceInput,
@@ -141,7 +144,7 @@ function movesOf(state: BalanceState): PartitionMove[] {
 }
 
 /**
- * Replaces the replicas that must leave a partition with those that spread it best, and among these with the
+ * Replaces the replicas that must leave. Picks the brokers that spread the partition best, and among those the
  * emptiest.
  */
 function evacuate(state: BalanceState, partition: PlannedPartition, mustGo: (id: number) => boolean): void {
@@ -182,7 +185,10 @@ function candidates(state: BalanceState, partition: PlannedPartition, from: numb
     .map(({ id }) => state.candidate(partition, from, id));
 }
 
-/** The best spread first, then the emptiest broker, then the broker with the least of the topic, then ids. */
+/**
+ * Prefers the best spread, then the emptiest broker, then the broker with the fewest replicas of the topic, then
+ * decides by id.
+ */
 function bestOf(all: readonly Candidate[]): Candidate | null {
   let best: Candidate | null = null;
   for (const one of all) if (best === null || isBetter(one, best)) best = one;

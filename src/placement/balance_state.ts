@@ -136,7 +136,7 @@ export class BalanceState {
     let compared = 0;
     for (const partition of from.partitions) {
       const { source, replicas } = partition;
-      // The check that excludes most comes first, because this runs for every pair of brokers.
+      // The most selective check comes first, because this runs for every pair of brokers.
       if (this.#racks.crowding(replicas, from.id, to.id) > 0) continue;
       if (source.isFixed === true || replicas.includes(to.id)) continue;
       if (this.#hosts.crowding(replicas, from.id, to.id) > 0) continue;
@@ -179,7 +179,7 @@ export class BalanceState {
     return this.#racks.count(replicas) === replicas.length && this.#hosts.count(replicas) === replicas.length;
   }
 
-  /** A broker has one replica more or less. */
+  /** Updates the counts when a broker gains or loses a replica. */
   #count(partition: PlannedPartition, id: number, by: 1 | -1): void {
     const broker = this.#planned.get(id);
     if (broker === undefined) return;
@@ -219,7 +219,7 @@ function hashOf({ topic, index }: BalancePartition): number {
   return Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 0;
 }
 
-/** Failure domains: racks, or hosts. Brokers without a rack share one with those on their host. */
+/** Failure domains: racks, or hosts. A broker without a rack shares a domain with the brokers on its host. */
 class Domains {
   readonly #byName = new Map<string, number>();
   readonly #byBroker = new Map<number, number>();

@@ -96,7 +96,7 @@ function place(
   for (const kind of ["unfenced", "fenced"] as const) {
     const left = racks.map((rack) => rotated(rack[kind], Math.floor(turn / racks.length)));
     for (let round = 0; chosen.length < replicationFactor && left.some((ids) => ids.length > 0); round++) {
-      // Racks come first. A rack gives its turn for a second replica to one that has another machine.
+      // Racks take priority. For a second replica, a rack yields its turn to a rack that has another machine.
       const mayShare = round === 0 || !left.some((ids) => ids.some(isApart));
       for (const ids of left) {
         if (ids.length === 0 || chosen.length === replicationFactor) continue;

@@ -18,7 +18,7 @@ export interface ProfileFiles {
   readonly configFile: string | null;
 }
 
-/** The settings of each profile, by its name. Other sections are named as `services.NAME` is. */
+/** The settings of each profile, by its name. Other sections have names of the form `services.NAME`. */
 export type Profiles = Readonly<Record<string, Readonly<Record<string, string | undefined>> | undefined>>;
 
 /** Amazon's token service (STS). Null stands for the default. */
@@ -45,7 +45,7 @@ export interface ProfileServices {
   readonly instanceEndpoint: string | null;
 }
 
-/** Each call asks its source anew, and rejects with the provider's own error. */
+/** Each call queries its source again, and rejects with the provider's own error. */
 export interface AwsProviders {
   profiles(files: ProfileFiles): Promise<Profiles>;
   ofProfile(name: string, files: ProfileFiles, services: ProfileServices): Promise<IssuedCredentials>;

@@ -3,7 +3,7 @@
 /** A database operation failed. `message` names the file. */
 export class DatabaseError extends Error {
   override readonly name = "DatabaseError";
-  /** Whether the file has other bytes than were written. */
+  /** Whether the file is corrupt: its bytes differ from those written. */
   readonly isDamage: boolean;
 
   constructor(message: string, isDamage: boolean) {
@@ -17,14 +17,17 @@ export interface Table {
   get(key: Uint8Array): Uint8Array | null;
   /** Null removes the row. */
   put(key: Uint8Array, value: Uint8Array | null): void;
-  /** Up to `limit` rows from one key on and before another; a null `before` is the end of the table. */
+  /**
+   * Up to `limit` rows with keys from `from` (inclusive) to `before` (exclusive); a null `before` means the end of the
+   * table.
+   */
   scan(from: Uint8Array, before: Uint8Array | null, limit: number): [key: Uint8Array, value: Uint8Array][];
 }
 
 export interface Database {
   /** Creates the table when it is missing. */
   table(name: string): Table;
-  /** Makes all writes so far count, together. A crash may undo the last commits, but never a part of one. */
+  /** Commits all writes so far atomically. A crash may undo the last commits, but never a part of one. */
   commit(): Promise<void>;
   /** Undoes the writes since the last commit. A database that was found damaged is removed. */
   close(): Promise<void>;

@@ -42,21 +42,22 @@ export interface DiskFile {
    */
   write(bytes: Uint8Array, position: number): void;
   /**
-   * The same without blocking the event loop, for much data that nobody waits for; `bytes` must not change meanwhile.
+   * Like {@link write} without blocking the event loop, for large data that nobody waits for; `bytes` must not change
+   * meanwhile.
    */
   writeAside(bytes: Uint8Array, position: number): Promise<void>;
   /** Fills `target` from `position`, synchronously; returns the bytes read, fewer only at the end of the file. */
   readNow(target: Uint8Array, position: number): number;
   /**
-   * The same without blocking the event loop, for bytes that are probably not cached. Of a pipe it gives the bytes that
-   * have come, whatever the position.
+   * Like {@link readNow} without blocking the event loop, for bytes that are probably not cached. On a pipe it returns
+   * the bytes that have arrived, whatever the position.
    */
   read(target: Uint8Array, position: number): Promise<number>;
-  /** Whether reading this range would not wait for the disk; false when the system does not tell. */
+  /** Whether reading this range would not wait for the disk; false when the system does not report that. */
   isCached?(position: number, length: number): boolean;
   /** Truncates the file to `size` bytes, or extends it with zeros. */
   truncate(size: number): void;
-  /** The same without blocking the event loop: freeing the space of a large file takes long. */
+  /** Like {@link truncate} without blocking the event loop: freeing the space of a large file takes long. */
   shrink(size: number): Promise<void>;
   /** Resolves when everything written before the call survives a crash (fdatasync). Concurrent calls may share one. */
   sync(): Promise<void>;
@@ -72,7 +73,7 @@ export interface DirectoryEntry {
 /** Space on the file system that holds a path, in bytes. */
 export interface DiskSpace {
   readonly totalBytes: number;
-  /** What an unprivileged process can still use. */
+  /** The space that an unprivileged process can still use. */
   readonly freeBytes: number;
 }
 
@@ -106,7 +107,7 @@ export interface Disk {
    * there, synced or not: a killed process loses none of it, a power cut may.
    */
   readonly bootId?: string | undefined;
-  /** The same files for paths that may hang; without it nothing here does. */
+  /** Access to the same files for paths that may hang; absent if nothing on this disk can hang. */
   readonly mount?: Mount;
   /**
    * Opens a file; `create` makes it when absent, `exclusive` fails with "exists" when present, `readOnly` is for
@@ -132,15 +133,15 @@ export interface Disk {
   rename(from: string, to: string): void;
   /** Removes a file or a whole directory; nothing happens when absent. */
   remove(path: string): void;
-  /** The same without blocking the event loop while the system frees the space. */
+  /** Like {@link remove}, without blocking the event loop while the system frees the space. */
   removeAside(path: string): Promise<void>;
   /** Resolves when creations, renames and removals in a directory survive a crash. */
   syncDirectory(path: string): Promise<void>;
-  /** Says that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
+  /** Declares that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
   skipSyncsIn?(path: string): void;
   /**
-   * From now on all concurrent syncs share one of the whole file systems that hold `paths`. That writes thousands of
-   * small files in the time of a few, but also the data of other programs there, so it is meant for a shutdown.
+   * From now on, concurrent syncs share one sync of the whole file systems that hold `paths`. That writes thousands of
+   * small files in the time of a few, but also flushes other programs' data there, so it is meant for a shutdown.
    * `atOnce` files may be written at a time. False when unsupported.
    */
   syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;

@@ -15,13 +15,14 @@ export interface HttpRequestInfo {
 /** Handles one request. An error becomes an empty response with status 500. */
 export type HttpHandler = (request: Request, info: HttpRequestInfo) => Response | Promise<Response>;
 
-/** A server that answers. */
+/** A running HTTP server. */
 export interface HttpServer {
   /** The real address, with the assigned port instead of 0. */
   readonly address: Address;
   /**
-   * Accepts no more requests and resolves when the running ones are answered, at the latest after `graceMs`
-   * milliseconds. The rest is cut, or ends with the process. Streaming responses must be ended by their handlers.
+   * Stops accepting requests and resolves when the running ones are answered, at the latest after `graceMs`
+   * milliseconds. The remaining requests are aborted, or end with the process. Streaming responses must be ended by
+   * their handlers.
    */
   stop(graceMs: number): Promise<void>;
   /** Closes idle connections, where the runtime can. Returns whether it closed any. */
@@ -50,7 +51,7 @@ export interface ExtraAuthorities {
   readonly authorities: string;
 }
 
-/** An answer whose body is where the caller wanted it. */
+/** A response whose body was written to the caller's buffer. */
 export interface ReceivedAnswer {
   readonly status: number;
   readonly headers: Headers;
@@ -71,11 +72,12 @@ export interface Http {
    * HTTPS uses the runtime's authorities unless `credentials` are given.
    */
   fetch(request: Request, credentials?: HttpCredentials | ExtraAuthorities | null): Promise<Response>;
-  /** The same for plain HTTP to another process of this machine: it ignores HTTP_PROXY. */
+  /** Like {@link fetch}, for plain HTTP to another process of this machine: it ignores HTTP_PROXY. */
   fetchDirect(request: Request): Promise<Response>;
   /**
-   * The same for a large answer, whose body comes to the beginning of `target` while the loop is free. Rejects with
-   * DecodeError when it is longer. The request has no body. Absent where answers come from memory.
+   * Like {@link fetch}, for a large response: writes the body to the start of `target` without blocking the event loop.
+   * Rejects with DecodeError when the body is longer than `target`. The request has no body. Absent where responses
+   * come from memory.
    */
   receive?(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedAnswer>;
 }

@@ -1,9 +1,9 @@
-/** Reads answers of other services, whatever they say of their length. */
+/** Reads responses of other services without trusting their declared length. */
 
 import { concatenate } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 
-/** The body of an answer. Rejects with DecodeError when it has more than `maxBytes`, and when it is cut. */
+/** The body of a response. Rejects with DecodeError when it is longer than `maxBytes` or truncated. */
 export async function bodyOf(response: Response, maxBytes: number): Promise<Uint8Array<ArrayBuffer>> {
   const announced = announcedBytes(response.headers);
   if (announced > maxBytes) {
@@ -17,13 +17,13 @@ export async function bodyOf(response: Response, maxBytes: number): Promise<Uint
   return body;
 }
 
-/** Throws when an answer ended after so many bytes, and has announced more. */
+/** Throws when a response ended after `byteLength` bytes but announced more. */
 export function checkEnd(headers: Headers, byteLength: number): void {
   const announced = announcedBytes(headers);
   if (byteLength < announced) throw new Error(`the response ended after ${byteLength} of ${announced} bytes`);
 }
 
-/** 0 when unknown: of what was compressed on the way, the length on the way is announced. */
+/** 0 when unknown: a response that was compressed in transit announces its compressed length. */
 function announcedBytes(headers: Headers): number {
   return headers.has("content-encoding") ? 0 : Number(headers.get("content-length") ?? 0);
 }

@@ -6,7 +6,7 @@ const PIECE_BYTES = 16_384;
 /** Longer lines are truncated, because memory is limited. */
 const MAX_LINE_CHARACTERS = 1 << 20;
 
-/** The lines of a stream until its end, without what ends them. */
+/** The lines of a stream until its end, without line terminators. */
 export async function* linesOf(stream: Pick<InputStream, "read">): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   const piece = new Uint8Array(PIECE_BYTES);

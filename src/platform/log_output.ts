@@ -31,7 +31,7 @@ export class LogOutput {
     this.logger = this.#loggerWith({});
   }
 
-  /** Resolves when everything said so far is written. */
+  /** Resolves when all lines logged so far are written. */
   flush(): Promise<void> {
     return this.#last;
   }

@@ -1,11 +1,11 @@
 /**
- * Files on a mount that may hang, such as NFS. No operation holds up the event loop, and however many never end, the
- * files of other disks stay usable. All failures are {@link DiskError}.
+ * Files on a mount that may hang, such as NFS. No operation blocks the event loop, and the files of other disks stay
+ * usable however many operations hang. All failures are {@link DiskError}.
  */
 
 import type { Disk } from "./disk.ts";
 
-/** An entry of a directory; of a directory in it only the name is known. */
+/** A directory entry; for a subdirectory only the name is known. */
 export type MountEntry =
   | { readonly name: string; readonly isDirectory: true }
   | {
@@ -30,7 +30,7 @@ export interface Mount {
   readFile(path: string): Promise<Uint8Array>;
   /** Fills `target` from `position` of a file; resolves with the bytes read, fewer only at its end. */
   read(path: string, target: Uint8Array, position: number): Promise<number>;
-  /** Opens an empty file, in place of one with that name. */
+  /** Opens an empty file, replacing any file with that name. */
   create(path: string): Promise<MountedFile>;
   makeDirectory(path: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
@@ -40,7 +40,7 @@ export interface Mount {
   syncDirectory(path: string): Promise<void>;
 }
 
-/** The mounts of a disk, or the disk itself as one where nothing hangs, as in memory. */
+/** The mount interface of a disk. Where nothing can hang, as in memory, the disk itself serves as the mount. */
 export function mountOf(disk: Disk): Mount {
   return disk.mount ?? new PromptMount(disk);
 }

@@ -39,10 +39,7 @@ export interface Timers {
   yield(isShort?: boolean): Promise<void>;
   /** Records how long the turns of the event loop take. */
   readonly turns?: Turns;
-  /**
-   * Only in simulations, where computing takes no time: reports an amount of work, and returns the time it takes, in
-   * ms.
-   */
+  /** Only in simulations, where computing takes no time: reports an amount of work, and returns its duration in ms. */
   work?(things: number): number;
 }
 

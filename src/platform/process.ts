@@ -70,7 +70,7 @@ export interface ChildProcess {
 }
 
 export interface Process {
-  /** What the user typed after the program's name. */
+  /** The command-line arguments after the program's name. */
   readonly args: readonly string[];
   readonly pid: number;
   /** The runtime and the system, such as `Bun 1.4.5 on linux-x64`. */
@@ -108,7 +108,7 @@ export interface Process {
   showInPager(text: string): Promise<boolean>;
   /** The name by which other machines most likely know this one. */
   hostName(): string;
-  /** The whole path of a file that is named from the directory in which the process runs. */
+  /** The absolute form of a path that is relative to the working directory. */
   absolutePath(path: string): string;
   /** Writes a small file that only its owner may read, and makes the directories above it. */
   writeOwnFile(path: string, content: string): void;

@@ -15,7 +15,7 @@ const STABLE_MS = 60_000;
 /** A process that runs. */
 export type SupervisedChild = Pick<ChildProcess, "ended" | "signal">;
 
-/** The end of a process that nobody asked to end. */
+/** An unrequested exit of a process. */
 export interface ChildEnd {
   /** Null when it could not be started. */
   readonly code: number | null;
@@ -23,13 +23,13 @@ export interface ChildEnd {
   readonly error: unknown;
   /** Counts the ends since the last stable run, from 1. */
   readonly attempt: number;
-  /** The back-off that the answer "later" causes. */
+  /** The back-off that applies if the callback returns "later". */
   readonly pauseMs: number;
 }
 
 export interface SupervisorOptions {
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
-  /** Without it, "later" means at once. */
+  /** Without a back-off, "later" restarts the process at once. */
   readonly backoff?: BackoffOptions;
   /** The time between SIGTERM and SIGKILL. */
   readonly stopTimeoutMs: number;
@@ -79,7 +79,7 @@ export class Supervisor {
     return this.ended;
   }
 
-  /** The same with SIGKILL. */
+  /** Like {@link stop}, with SIGKILL. */
   kill(): Promise<void> {
     this.retire();
     this.signal("SIGKILL");
@@ -128,7 +128,9 @@ export class Supervisor {
   }
 }
 
-/** Passes on the lines that a process prints. The result ends when the process has, and all lines were passed on. */
+/**
+ * Passes on the lines that a process prints. The result ends when the process has ended and all lines were passed on.
+ */
 export function withOutput(
   child: ChildProcess,
   listeners: Readonly<Record<"stdout" | "stderr", (line: string) => void | Promise<void>>>,

@@ -14,8 +14,8 @@ import { inRange } from "./versions.ts";
 /** Reads and writes one message at one version. */
 export interface Codec<M extends Message> {
   /**
-   * Throws `DecodeError` when the bytes are not such a message. Record batches are views of the reader's bytes, which
-   * may be a buffer that is used again; all else is the caller's to keep.
+   * Throws `DecodeError` when the bytes are not such a message. Record batches are views of the reader's bytes, whose
+   * buffer may be reused; the caller may keep everything else.
    */
   decode(reader: ByteReader): Decoded<M>;
   encode(writer: ByteWriter, value: Encodable<M>): void;
@@ -38,7 +38,7 @@ export function codecOf<M extends Message>(message: M, version: number): Codec<M
   return codec as unknown as Codec<M>;
 }
 
-/** Reads and writes one message at one version in steps, so that others may have their turn in between. */
+/** Reads and writes one message at one version in steps, so that other work can run in between. */
 export interface StepwiseCodec<M extends Message> {
   /** As {@link Codec.decode}, with a step for each structure of each array, and for every few plain values. */
   decode(reader: ByteReader): Generator<void, Decoded<M>>;
@@ -95,7 +95,7 @@ const fixedBytes: Partial<Record<Field["type"], number>> = {
   uuid: 16,
 };
 
-/** So many plain values of an array are decoded in one step, which takes much longer than one of them. */
+/** How many plain values of an array are decoded in one step; a step costs much more than a single value. */
 const PLAIN_STEP = 64;
 
 function nullNotAllowed(what: string): never {
@@ -110,12 +110,12 @@ function copyOf(view: Uint8Array | null): Uint8Array | null {
   return view === null ? null : new Uint8Array(view);
 }
 
-/** An error message that fits a string: it may quote names that are as long as one already. */
+/** Shortens an error message to fit a protocol string: it may quote names that already have the maximum length. */
 function shortened(text: string | null): string | null {
   return text === null || text.length <= MAX_STRING_BYTES / 3 ? text : text.slice(0, MAX_STRING_BYTES / 3);
 }
 
-/** What compiled codecs call. */
+/** The functions that compiled codecs call. */
 const helpers = { nullNotAllowed, nullGiven, copyOf, shortened };
 
 class Compiler {
@@ -193,12 +193,12 @@ class Compiler {
     return id;
   }
 
-  /** Whether a structure is decoded in steps: because it has an array, or one further down. */
+  /** Whether a structure is decoded in steps, because it contains an array at any depth. */
   #isReadInSteps(fields: Fields, id: number): boolean {
     return this.#isStepwise && (id === 0 || this.#hasArray(fields, () => true));
   }
 
-  /** Whether a structure is encoded in steps: because it has an array of structures, or one further down. */
+  /** Whether a structure is encoded in steps, because it contains an array of structures at any depth. */
   #isWrittenInSteps(fields: Fields, id: number): boolean {
     return this.#isStepwise && (id === 0 || this.#hasArray(fields, ({ fields }) => fields !== undefined));
   }
@@ -262,7 +262,7 @@ class Compiler {
     }
   }
 
-  /** The defaults of a structure that this version does not have, for the decoded value's type to hold. */
+  /** The defaults of a structure that this version lacks, so that the decoded value matches its type. */
   #absentStruct(declared: Field): string {
     const members = Object.entries(declared.fields ?? {})
       .map(([name, member]) => `${name}: ${this.#default(member, -1)}`);

@@ -10,7 +10,7 @@ import type { Encodable, Message } from "./schema.ts";
 
 const FRAME_VERSION = 1;
 
-/** What the frame says about its body. */
+/** The frame's information about its body. */
 export interface RecordFrame {
   readonly apiKey: number;
   readonly version: number;

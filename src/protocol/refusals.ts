@@ -16,11 +16,11 @@ export interface RequestError {
 type Any = any;
 type Refuse = (request: Any, error: RequestError) => Record<string, unknown>;
 
-/** What answers each item of a list in a request; null is an empty list. */
+/** Builds the response entry for each item of a list in a request; null counts as an empty list. */
 const each = (items: readonly Any[] | null, answer: (item: Any) => object): object[] =>
   (items ?? []).map((item) => answer(item));
 
-/** Where no coordinator is. */
+/** The placeholder for a missing coordinator. */
 const NOWHERE = { nodeId: -1, host: "", port: -1 };
 
 /** Answers in the shape `{ topics: [{ name, partitions: [{ partitionIndex }] }] }`. */
@@ -54,7 +54,7 @@ const itemized: Readonly<Record<number, Refuse>> = {
       })),
     })),
   }),
-  // From version 13 on topics have ids only, and only the whole has an error.
+  // From version 13 on, topics have only ids, and only the top level has an error.
   1: ({ topics }, error) => ({
     ...error,
     responses: each(topics.filter(({ topicId }: Any) => topicId === ZERO_UUID), ({ topic, partitions }) => ({

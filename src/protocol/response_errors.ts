@@ -1,6 +1,6 @@
 /**
- * Finds the error codes in a response, wherever its declaration has some. Every response passes here, so what finds
- * them is compiled, as codecs are.
+ * Finds the error codes in a response, wherever its declaration has some. Every response passes through here, so the
+ * search is compiled, like codecs.
  */
 
 import type { Fields, Message } from "./schema.ts";
@@ -11,7 +11,7 @@ export type VisitErrors = (body: unknown, visit: (code: number) => void) => void
 const NAME = /^errorCode$|ErrorCode$/;
 const visitors = new WeakMap<Message, VisitErrors>();
 
-/** What visits the error codes of a kind of response; made on first use. */
+/** The visitor for the error codes of a response type; created on first use. */
 export function errorVisitorOf(response: Message): VisitErrors {
   let visitor = visitors.get(response);
   if (visitor === undefined) {
@@ -21,7 +21,7 @@ export function errorVisitorOf(response: Message): VisitErrors {
   return visitor;
 }
 
-/** Statements for the structure that `v<depth>` is; none when no error code can be anywhere in it. */
+/** Statements for the structure in `v<depth>`; none when it cannot contain an error code. */
 function textOf(fields: Fields, depth: number): string {
   const statements = Object.entries(fields).map(([name, field]) => {
     const value = `v${depth}.${name}`;

@@ -5,7 +5,7 @@
 
 import type { Field, Fields, Message } from "./schema.ts";
 
-/** So many things in the lists of a response make it long. */
+/** A response counts as long when its lists have this many items. */
 const LONG_RESPONSE_ITEMS = 256;
 
 type IsLong = (body: unknown) => boolean;
@@ -25,7 +25,7 @@ export function lengthCheckOf(response: Message): IsLong {
   return isLong;
 }
 
-/** Statements that add the things in the structure that `v<depth>` is. */
+/** Statements that add up the items of the structure in `v<depth>`. */
 function textOf(fields: Fields, depth: number): string {
   const statements = Object.entries(fields).map(([name, field]) => {
     if (!isCounted(field, depth)) return "";
@@ -37,7 +37,7 @@ function textOf(fields: Fields, depth: number): string {
   return statements.join("");
 }
 
-/** Lists of plain values are long only at the top: further down they are replicas and the like. */
+/** Only top-level lists of plain values can be long: nested ones hold replicas and the like. */
 function isCounted({ type, element }: Field, depth: number): boolean {
   return type === "array" && (depth === 0 || element!.fields !== undefined);
 }

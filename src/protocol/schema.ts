@@ -53,7 +53,9 @@ export interface FieldOptions {
   readonly flexible?: Versions;
 }
 
-/** A declared field. `Out` is what decoding gives, `In` what encoding takes; `Optional` fields may be left out. */
+/**
+ * A declared field. `Out` is the decoded type, `In` the type that encoding takes; `Optional` fields may be left out.
+ */
 export interface Field<Out = unknown, In = unknown, Optional extends boolean = boolean> {
   readonly type: PrimitiveType | "array" | "struct";
   readonly versions: VersionRange;
@@ -81,7 +83,7 @@ type OptionalKeys<S extends Fields> = {
 
 /** The decoded form of a set of fields. */
 export type StructOut<S extends Fields> = { -readonly [K in keyof S]: OutOf<S[K]> };
-/** What encoding takes for a set of fields. */
+/** The input type for encoding a set of fields. */
 export type StructIn<S extends Fields> =
   & { readonly [K in Exclude<keyof S, OptionalKeys<S>>]: InOf<S[K]> }
   & { readonly [K in OptionalKeys<S>]?: InOf<S[K]> | undefined };

@@ -1,6 +1,6 @@
 /**
- * The appends of the active leader, one after the other: each is made for the image that the ones before it leave
- * behind. A large one is made in steps. Meanwhile the driver continues with everything else, and later appends wait.
+ * Runs the appends of the active leader one after the other: each is built for the image that results from the earlier
+ * ones. A large append is built in steps. Meanwhile the driver continues with everything else, and later appends wait.
  */
 
 import { Deque } from "../core/collections/deque.ts";
@@ -20,9 +20,9 @@ export interface AppendPoint {
 }
 
 /**
- * Makes the records for a position in the log. An empty list appends nothing and waits for the commit of what is
- * there. It may take several turns, in which `at` stays as it is. It is called again in the rare case that the log
- * has grown meanwhile.
+ * Builds the records for a position in the log. An empty list appends nothing and waits until the existing records are
+ * committed. The function may take several turns, during which `at` does not change. It is called again in the rare
+ * case that the log has grown meanwhile.
  */
 export type MakeRecords = (
   at: AppendPoint,
@@ -82,7 +82,7 @@ export class Appends {
     this.#run();
   }
 
-  /** Proposes an append. `made` are its records if they were made in steps for the end of the log at that time. */
+  /** Proposes an append. `made` holds its records if they were already built in steps, for the log end at that time. */
   #propose(append: Append, made: PreparedBatch | null): void {
     let written = made;
     const refuse = (reason: AppendRefusal) => {

@@ -38,7 +38,7 @@ import type { PeerResponse } from "./peers/wire.ts";
  */
 const PROCESS_IS_GONE: readonly NetworkErrorCode[] = ["refused", "reset"];
 
-/** Where the log ends, and who leads. */
+/** The end of the log, and the current leader. */
 export interface LogPosition {
   readonly baseOffset: Offset;
   readonly leaderEpoch: LeaderEpoch;
@@ -106,7 +106,7 @@ export class Driver {
   /** Whether a batch of effects is being carried out. */
   #isBusy = false;
   #isSyncing = false;
-  /** The end of the last sync. Lower after a truncation, because what is written again must be synced again. */
+  /** The end offset of the last sync. A truncation lowers it, because rewritten records must be synced again. */
   #flushed: number;
   #isStarted = false;
   #isClosed = false;

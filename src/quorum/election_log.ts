@@ -1,6 +1,6 @@
 /**
- * Logs elections of controllers for operators: why one began, who asked for votes and got them, who won, and in which
- * epoch. A node that is cut off tries again and again, and logs it once.
+ * Logs controller elections for operators: why one began, who requested and got votes, who won, and in which epoch. An
+ * isolated node retries again and again, but logs that only once.
  */
 
 import { type LeaderEpoch, NO_NODE, type NodeId } from "../core/ids.ts";
@@ -38,7 +38,7 @@ export class ElectionLog {
     if (event.type === "requestFailed" && event.refused === true && this.#role === "follower") {
       this.#isGone = true;
     }
-    // The only voter asks nobody for votes.
+    // A single voter requests no votes.
     if (raft.voters.length > 1) {
       if (raft.role !== this.#role) this.#onRole(raft);
       if (event.type === "request" && event.request.type === "vote" && !event.request.preVote) {

@@ -217,12 +217,12 @@ export class MetadataQuorum {
     return this.#driver.raft.logEnd.offset;
   }
 
-  /** Whether this node is connected to the quorum. Otherwise other nodes may have taken over what it leads. */
+  /** Whether this node is connected to the quorum. If not, other nodes may have taken over its leaderships. */
   get isInTouch(): boolean {
     return this.#driver.raft.isInTouch(this.#options.platform.clock.monotonicMs());
   }
 
-  /** Sets the nodes that most of the others cannot reach at present: this one waits a shorter time for them. */
+  /** Sets the nodes that most other nodes currently cannot reach: this node uses shorter timeouts for them. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     this.#driver.setUnreachable(ids);
   }
@@ -260,8 +260,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Appends records as the active leader, all or none; resolves when they are committed and applied. What `make` throws
-   * rejects.
+   * Appends records as the active leader, all or none; resolves when they are committed and applied. Rejects if `make`
+   * throws.
    */
   append(make: MakeRecords): Promise<AppendOutcome> {
     return new Promise((resolve, reject) => {

@@ -26,9 +26,9 @@ export interface QuorumTransport {
 export interface QuorumOptions {
   readonly platform: Pick<Platform, "clock" | "timers" | "random" | "disk">;
   readonly logger: Logger;
-  /** Of this node: `controller.quorum.*`, `metadata.log.*` and the defaults that topics get. */
+  /** This node's config: `controller.quorum.*`, `metadata.log.*` and the defaults for topics. */
   readonly config: BrokerConfig;
-  /** Of the directory that holds the metadata log. */
+  /** The `meta.properties` of the directory that holds the metadata log. */
   readonly meta: MetaProperties;
   /** The log directory in which `__cluster_metadata-0` is (`metadata.log.dir`, or the first of `log.dirs`). */
   readonly directory: string;
@@ -42,7 +42,7 @@ export interface QuorumOptions {
   /** The endpoints of this node's controller, with their real ports; empty for an observer. */
   readonly endpoints: readonly Endpoint[];
   readonly transport: QuorumTransport;
-  /** Connects to brokers, to find out whether one whose connection has ended is gone. */
+  /** Connects to brokers, to check whether a broker whose connection has ended is gone. */
   readonly network?: Network;
   /** The keys that sign gossip; without them this node neither sends nor requests keys. */
   readonly gossipKeys?: GossipKeys;

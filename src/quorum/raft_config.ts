@@ -40,7 +40,7 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     // A controller of the list that has lost its disk becomes a voter again.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
       isNamed && !config.statics.has("controller.quorum.auto.join.enable"),
-    // With a list of controllers each of them votes, however many there are.
+    // With a list of controllers, all of them vote, however many there are.
     mayJoin: (voters) =>
       !isRemoved(image(), meta.nodeId) &&
       (isNamed || areRolesSet || mayJoin(image(), voters, meta.nodeId)),
@@ -61,7 +61,7 @@ function fetchMaxWaitMs(config: BrokerConfig): number {
   return Math.min(MAX_FETCH_WAIT_MS, Math.floor(fetchTimeoutMs / 4));
 }
 
-/** The longest silence of a healthy node that follows the metadata, short pauses of its process aside. */
+/** The longest silence of a healthy node that follows the metadata, not counting short pauses of its process. */
 export function livingSilenceMs(config: BrokerConfig): number {
   return silenceMs({ fetchMaxWaitMs: fetchMaxWaitMs(config) });
 }
@@ -103,9 +103,10 @@ const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
  * Whether it is a controller's turn to become a voter automatically (KIP-1186, where no list of voters is configured).
- * An even number of voters survives no more failures than one voter less: with two, the loss of either stops the
- * cluster. So controllers join in pairs, up to five voters, in the order of their ids; the others observe. Registrations of controllers never expire.
- * Whether one is alive shows in its node's broker, which every node without a `--roles controller` has.
+ * An even number of voters tolerates no more failures than one voter fewer: with two, the loss of either stops the
+ * cluster. So controllers join in pairs, up to five voters, in the order of their ids; the others observe.
+ * Registrations of controllers never expire, so a controller's liveness is taken from its node's broker. Every node has
+ * a broker unless it runs with `--roles controller`.
  */
 function mayJoin(image: MetadataImage, voters: readonly Voter[], id: NodeId): boolean {
   const candidates = [...image.controllers.keys()]

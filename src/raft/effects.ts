@@ -1,4 +1,4 @@
-/** What the driver must do after a step, in order. The contract is at the head of raft.ts. */
+/** The effects that the driver must carry out after a step, in order. The contract is at the head of raft.ts. */
 
 import type { LeaderEpoch, NodeId, Offset } from "../core/ids.ts";
 import type { RaftReply, RaftRequest } from "./messages.ts";
@@ -62,7 +62,7 @@ export type Effect =
   | { readonly type: "reply"; readonly token: number; readonly reply: RaftReply }
   /** Everything below `offset` is committed; it never moves back. */
   | { readonly type: "highWatermark"; readonly offset: Offset }
-  /** The leader or the epoch has changed. A replica that was elected itself waits for `leaderReady`. */
+  /** The leader or the epoch has changed. If this replica was elected, it waits for `leaderReady`. */
   | {
     readonly type: "leaderChanged";
     /** -1: no leader is known. */
@@ -79,7 +79,7 @@ export type Effect =
   | { readonly type: "votersChanged"; readonly voters: readonly Voter[] }
   /** The snapshot is downloaded: verify and load it, and restart the log at its end. */
   | { readonly type: "installSnapshot"; readonly snapshotId: OffsetAndEpoch }
-  /** The replica has handed over: the process may end. */
+  /** The replica has handed over leadership: the process may exit. */
   | { readonly type: "shutdownComplete" };
 
 export type EffectOf<Type extends Effect["type"]> = Extract<Effect, { readonly type: Type }>;

@@ -1,5 +1,5 @@
 /**
- * The Kafka error codes that the quorum answers with. Raft imports only core, so it names the few that it needs;
+ * The Kafka error codes that the quorum returns. Raft imports only core, so it defines the few that it needs;
  * `protocol` has the whole table with messages and retriability.
  */
 

@@ -9,7 +9,9 @@ export type RaftEvent =
   | { readonly type: "start" }
   /** Time has passed: the deadline of the last batch of effects has come. A tick too early does no harm. */
   | { readonly type: "tick" }
-  /** A request has arrived. `token` is the driver's: the reply names it, in this batch or a later one. */
+  /**
+   * A request has arrived. The driver chooses `token`; the reply carries it, in this batch of effects or a later one.
+   */
   | {
     readonly type: "request";
     readonly token: number;
@@ -28,9 +30,12 @@ export type RaftEvent =
   | { readonly type: "appended"; readonly endOffset: Offset }
   /** The last append effect failed and left nothing in the log: full disk, invalid records. */
   | { readonly type: "appendFailed" }
-  /** The log is durable up to the `Raft.logEnd` of when the flush began. A truncation since then cancels this. */
+  /**
+   * The log is durable up to the value that `Raft.logEnd` had when the flush began. A truncation since then cancels
+   * this event.
+   */
   | { readonly type: "flushed"; readonly logEnd: OffsetAndEpoch }
-  /** The state machine wants `recordCount` records, as one batch, at the end of the log. */
+  /** The state machine wants to append `recordCount` records as one batch. */
   | {
     readonly type: "propose";
     readonly token: number;
@@ -56,7 +61,7 @@ export type RaftEvent =
   | { readonly type: "shutdown"; readonly timeoutMs: number }
   /** The state machine of this leader has failed: another node should lead. */
   | { readonly type: "resign"; readonly leaderEpoch: LeaderEpoch }
-  /** The nodes that most of the others cannot reach at present. This replica waits a shorter time for them. */
+  /** The nodes that most other nodes currently cannot reach. This replica uses shorter timeouts for them. */
   | { readonly type: "unreachable"; readonly ids: ReadonlySet<NodeId> }
   /** Other nodes that may know the leader, in place of the bootstrap servers. */
   | { readonly type: "servers"; readonly ids: readonly NodeId[] };

@@ -53,7 +53,10 @@ export interface FetchRequest {
   readonly fetchOffset: Offset;
   /** The epoch of the record before `fetchOffset`; 0 for an empty log. */
   readonly lastFetchedEpoch: LeaderEpoch;
-  /** What the replica knows (KIP-1166); -1 unknown. The driver passes -2 when the version has no such field. */
+  /**
+   * The high watermark that the replica knows (KIP-1166); -1 if unknown. The driver passes -2 when the version has no
+   * such field.
+   */
   readonly highWatermark: number;
   readonly maxWaitMs: number;
 }
@@ -130,7 +133,7 @@ interface FetchAnswer extends LeaderInfo {
   /** -1 when unknown. */
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
-  /** The largest epoch at or below the follower's, and where the leader's log ends it (KIP-595). */
+  /** The largest epoch at or below the follower's, and its end offset in the leader's log (KIP-595). */
   readonly divergingEpoch: OffsetAndEpoch | null;
   /** The follower must load this snapshot: the log no longer reaches back to its offset (KIP-630). */
   readonly snapshotId: OffsetAndEpoch | null;
@@ -167,7 +170,10 @@ export interface FetchSnapshotReply extends LeaderInfo {
   readonly position: number;
 }
 
-/** What a follower got, after the driver has put the bytes into the partial snapshot at their position. */
+/**
+ * The response as a follower sees it, after the driver has written the bytes into the partial snapshot at their
+ * position.
+ */
 export interface FetchSnapshotResponse extends LeaderInfo {
   readonly type: "fetchSnapshot";
   readonly snapshotId: OffsetAndEpoch;

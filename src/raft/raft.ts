@@ -70,7 +70,7 @@ import type { RaftConfig, Role, Voter } from "./types.ts";
 
 /** The most role changes in one step; more are a bug. */
 const MAX_TRANSITIONS = 8;
-/** The longest silence in a healthy quorum, in relation to the longest wait of a fetch. */
+/** The longest silence in a healthy quorum, as a multiple of the maximum fetch wait. */
 const MAX_SILENCE_FACTOR = 1.2;
 
 export class Raft {
@@ -153,7 +153,7 @@ export class Raft {
     return this.#replica.voters.kraftVersion.version;
   }
 
-  /** The epoch of a record in the log, for the id of a snapshot that ends behind it. */
+  /** The epoch of a record in the log, for the id of a snapshot that ends after that record. */
   epochAt(at: Offset): LeaderEpoch {
     return this.#replica.log.epochAt(at);
   }

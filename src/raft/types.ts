@@ -22,7 +22,7 @@ export interface ReplicaKey {
   readonly directoryId: Uuid;
 }
 
-/** A member of the voter set, as a VotersRecord tells it (KIP-853). */
+/** A member of the voter set, as stored in a VotersRecord (KIP-853). */
 export interface Voter extends ReplicaKey {
   readonly endpoints: readonly Endpoint[];
   readonly minKRaftVersion: number;
@@ -92,7 +92,7 @@ export const SUPPORTED_KRAFT_VERSIONS = { minKRaftVersion: 0, maxKRaftVersion: 1
 /** Timeouts are Kafka's `controller.quorum.*` settings. */
 export interface RaftConfig {
   readonly localKey: ReplicaKey;
-  /** This node's own endpoints, told to others as the leader's. */
+  /** This node's own endpoints, which it announces to others as the leader. */
   readonly localEndpoints: readonly Endpoint[];
   /**
    * False for a node that is only a broker: it observes, and is never a candidate, even if its key is in the voter

@@ -65,7 +65,7 @@ export type TimestampType = "CreateTime" | "LogAppendTime";
  * INVALID_RECORD for "old magic", "value out of range" and "counts differ", and else with CORRUPT_MESSAGE.
  */
 export type BatchFault =
-  /** Fewer bytes remain than the batch says it has, or than a header takes. */
+  /** Fewer bytes remain than the batch's declared length, or than the size of a header. */
   | "truncated"
   /** The length is smaller than the header. */
   | "length below header"
@@ -82,7 +82,7 @@ export type BatchFault =
   /** From a producer: attributes name a compression type that does not exist. */
   | "unknown compression";
 
-/** What {@link verifyBatch} checks beyond the form. */
+/** The checks of {@link verifyBatch} beyond the format. */
 export interface VerifyOptions {
   /** The largest batch allowed, header included. */
   readonly maxBytes?: number;
@@ -184,14 +184,14 @@ function crcAt(magic: number): number {
   return magic === BATCH_MAGIC ? CRC_AT : MESSAGE_CRC_AT;
 }
 
-/** The checksum of the part of the batch at `at` that lies before `to`: {@link extendChecksum} takes the rest. */
+/** The checksum of the batch at `at`, up to position `to`; {@link extendChecksum} adds the rest. */
 export function checksumOf(bytes: Uint8Array, at: number, to: number): number {
   return bytes[at + MAGIC_AT] === BATCH_MAGIC
     ? crc32c(bytes, at + ATTRIBUTES_AT, to)
     : extendCrc32(0, bytes, at + MAGIC_AT, to);
 }
 
-/** The checksum of a batch of `magic`, `checksum` being that of what comes before `bytes`. */
+/** Extends the checksum of a batch of `magic` with `bytes`; `checksum` covers the preceding bytes. */
 export function extendChecksum(checksum: number, magic: number, bytes: Uint8Array, length: number): number {
   return magic === BATCH_MAGIC
     ? extendCrc32c(checksum, bytes, 0, length)
@@ -279,7 +279,7 @@ export class BatchView {
     this.at = at;
   }
 
-  /** Of a {@link isWrapper wrapper} the offset of its last record. */
+  /** For a {@link isWrapper wrapper}, the offset of its last record. */
   get baseOffset(): number {
     return int64(this.bytes, this.at + BASE_OFFSET_AT);
   }
@@ -341,7 +341,7 @@ export class BatchView {
   get nextOffset(): number {
     return this.lastOffset + 1;
   }
-  /** What the records' timestamps are relative to, in milliseconds. */
+  /** The base of the records' timestamp deltas, in milliseconds. */
   get baseTimestamp(): Long {
     return this.isMessage
       ? messageTimestamp(this.bytes, this.at)
@@ -368,7 +368,7 @@ export class BatchView {
     const base = this.baseSequence;
     return base === NO_SEQUENCE ? NO_SEQUENCE : (base + this.lastOffsetDelta) % 2147483648;
   }
-  /** Of a {@link isWrapper wrapper} 1. */
+  /** 1 for a {@link isWrapper wrapper}. */
   get recordsCount(): number {
     return this.isMessage ? 1 : int32(this.bytes, this.at + RECORDS_COUNT_AT);
   }
@@ -422,8 +422,8 @@ export class BatchCursor extends BatchView {
 }
 
 /**
- * The batches of a range as separate views that may be kept. Throws {@link DecodeError} at the first invalid one. A
- * range that ends inside a batch, as in Fetch responses, ends without an error with `partialEnd`.
+ * The batches of a range as separate views that may be kept. Throws {@link DecodeError} at the first invalid one. With
+ * `partialEnd`, the range may end inside a batch, as in Fetch responses.
  */
 export function* batches(
   bytes: Uint8Array,

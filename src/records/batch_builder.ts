@@ -18,7 +18,7 @@ import {
 import { compress, compressionId, type CompressionName } from "./compression/codec.ts";
 import type { RecordCursor, RecordHeader } from "./record.ts";
 
-/** The header of the batch to build. Every field has the value that a plain producer sends, by default. */
+/** The header of the batch to build. Every field defaults to the value that a plain producer sends. */
 export interface BatchOptions {
   readonly baseOffset?: number;
   readonly compression?: CompressionName;
@@ -36,7 +36,7 @@ export interface BatchOptions {
   readonly deleteHorizonMs?: number;
 }
 
-/** What to append; the offset follows from the order or is given beside it. */
+/** A record to append; its offset follows from the order or is passed separately. */
 export interface RecordToAppend {
   readonly timestamp: Long;
   readonly key: Uint8Array | null;
@@ -44,7 +44,7 @@ export interface RecordToAppend {
   readonly headers?: readonly RecordHeader[];
 }
 
-/** A batch as it is between two records. */
+/** The state of a batch between two records. */
 interface BatchMark {
   readonly bytes: number;
   readonly count: number;
@@ -86,12 +86,12 @@ export class BatchBuilder {
   #lastOffsetDelta = -1;
   #baseTimestamp: Long = NO_TIMESTAMP;
   #maxTimestamp: Long = NO_TIMESTAMP;
-  /** What part of their size the records of the last batch took. */
+  /** The compression ratio of the last batch: compressed size divided by uncompressed size. */
   #ratio = 1;
 
   constructor(options: BatchOptions = {}) {
     this.#options = options;
-    // The header's place stays free in front, so that an uncompressed batch is built where it lies.
+    // Space for the header is reserved in front, so that an uncompressed batch is built in place.
     this.#records = new ByteWriter(1024);
     this.reset(options);
   }
@@ -108,7 +108,7 @@ export class BatchBuilder {
     this.#maxTimestamp = NO_TIMESTAMP;
   }
 
-  /** Where the batch stands, for {@link rewind}. */
+  /** The current state of the batch, for {@link rewind}. */
   mark(): BatchMark {
     return {
       bytes: this.#records.position,
@@ -138,14 +138,14 @@ export class BatchBuilder {
   }
 
   /**
-   * About how large the batch so far will be when built, if its records shrink as well as those of the last batch
-   * built with this builder. Exact without compression.
+   * The estimated size of the batch so far once built, assuming the compression ratio of this builder's last batch.
+   * Exact without compression.
    */
   get estimatedBytes(): number {
     return BATCH_HEADER_BYTES + Math.ceil((this.uncompressedBytes - BATCH_HEADER_BYTES) * this.#ratio);
   }
 
-  /** What {@link uncompressedBytes} will be at most once `record` is appended. */
+  /** An upper bound for {@link uncompressedBytes} after `record` is appended. */
   uncompressedBytesWith(record: RecordToAppend): number {
     // The varints of length, timestamp delta, offset delta, and one byte of attributes.
     return this.#records.position + 5 + 10 + 5 + 1 +
@@ -169,21 +169,21 @@ export class BatchBuilder {
     this.#records.writeRaw(body);
   }
 
-  /** Makes the batch reach to `offset` although its last record is before it, as after compaction. */
+  /** Extends the batch to `offset` although its last record has a lower offset, as after compaction. */
   keepLastOffset(offset: number): void {
     const delta = offset - (this.#options.baseOffset ?? 0);
     assert(delta >= this.#lastOffsetDelta, `the last offset of a batch cannot go back to ${offset}`);
     this.#lastOffsetDelta = delta;
   }
 
-  /** The records so far as they are before compression: a view until more is appended. */
+  /** The records so far, uncompressed: a view that is valid until the next append. */
   get payload(): Uint8Array {
     return this.#records.written.subarray(BATCH_HEADER_BYTES);
   }
 
   /**
-   * The batch, as new bytes. The builder may be reset and used again. `compressed` is the {@link payload} where that was
-   * compressed already.
+   * The batch, as new bytes. The builder may be reset and used again. `compressed` is the compressed {@link payload},
+   * if the caller already has it.
    */
   build(compressed?: Uint8Array): Uint8Array<ArrayBuffer> {
     const codec = this.#options.compression ?? "none";
@@ -256,7 +256,7 @@ export class BatchBuilder {
   }
 }
 
-/** What the header of a batch says, for another one with its place and producer. */
+/** The header fields of a batch, for building another batch with the same position and producer. */
 export function headerOf(batch: BatchView): BatchOptions {
   return {
     baseOffset: batch.baseOffset,
@@ -272,8 +272,8 @@ export function headerOf(batch: BatchView): BatchOptions {
 }
 
 /**
- * A batch without records that keeps the offsets and the largest timestamp of another one, and by default the
- * producer's last sequence. Compaction leaves it when all records of a batch go.
+ * An empty batch that keeps the offsets and the largest timestamp of another batch, and by default the producer's last
+ * sequence. Compaction writes it when it removes all records of a batch.
  */
 export function emptyBatchOf(batch: BatchView, header = headerOf(batch)): Uint8Array<ArrayBuffer> {
   const builder = new BatchBuilder(header);

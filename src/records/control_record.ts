@@ -21,7 +21,7 @@ export interface ControlRecordKey {
   readonly type: ControlRecordType | undefined;
 }
 
-/** Reads the key of a control record; throws {@link DecodeError} when it is none. */
+/** Reads the key of a control record; throws {@link DecodeError} when it is not a control key. */
 export function readControlKey(key: Uint8Array | null): ControlRecordKey {
   if (key === null || key.length < 4) {
     throw new DecodeError("read control record: its key is shorter than 4 bytes");

@@ -27,7 +27,7 @@ function messageBodyAt(magic: number): number {
   return magic === 0 ? TIMESTAMP_AT : TIMESTAMP_AT + 8;
 }
 
-/** The smallest length that a message can say it has: key and value are null. */
+/** The smallest valid length of a message: key and value are null. */
 export function minMessageLength(magic: number): number {
   return messageBodyAt(magic) + 8 - MESSAGE_CRC_AT;
 }

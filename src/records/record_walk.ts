@@ -16,10 +16,10 @@ export interface PassedRecord {
   readonly index: number;
   readonly timestampDelta: Long;
   readonly hasKey: boolean;
-  /** Where in the payload its key length is: from there on a record is free of deltas. */
+  /** The position of the record's key length in the payload: from there on a record contains no deltas. */
   readonly bodyAt: number;
   readonly endAt: number;
-  /** What it takes without its length, in bytes. */
+  /** The size of the record without its length field, in bytes. */
   readonly sizeBytes: number;
 }
 
@@ -55,8 +55,8 @@ export class RecordWalk {
     let least = this.minTimestampDelta;
     let most = this.maxTimestampDelta;
     let at = this.#at;
-    // Direct access is five times as fast as a reader. Bytes beyond the end are undefined, and the result cannot end
-    // where the payload does.
+    // Direct access is five times as fast as a reader. Bytes beyond the end read as undefined, and then the final
+    // position cannot match the end of the payload.
     for (let index = this.#passed; index < count; index++) {
       const start = at;
       let byte = payload[at++]!;
@@ -120,7 +120,7 @@ export function* eachRecord(payload: Uint8Array, count: number): Generator<Passe
   }
 }
 
-/** Passes any record; null when it is malformed. */
+/** Moves past a record of any form; null when it is malformed. */
 function passRecord(
   payload: Uint8Array,
   at: number,
@@ -142,7 +142,7 @@ function passRecord(
   return { index, timestampDelta, offsetDelta, hasKey: keyLength >= 0, bodyAt, endAt, sizeBytes: length };
 }
 
-/** Moves past a key or value of `length` bytes, -1 for null; false when there is no such length. */
+/** Moves past a key or value of `length` bytes, -1 for null; false when the length is invalid. */
 function skipNullable(reader: VarintReader, length: number): boolean {
   reader.position += Math.max(0, length);
   return length >= -1;

@@ -1,10 +1,10 @@
-/** Reads the zigzag varints of records, which are most of the work of walking over small ones. */
+/** Reads the zigzag varints of records, which is most of the work when iterating over small records. */
 
 import { ByteReader } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
 
-/** A position in bytes. Nearly all varints of records take one or two bytes, for which nothing else is touched. */
+/** A position in bytes. Nearly all varints of records take one or two bytes, and these use a fast path. */
 export class VarintReader {
   readonly bytes: Uint8Array;
   position = 0;
@@ -16,7 +16,7 @@ export class VarintReader {
   /** A zigzag varint of at most 32 bits. Throws {@link DecodeError}. */
   readVarint(): number {
     const { bytes, position } = this;
-    // Behind the end the bytes read as undefined, which is no number below 128.
+    // Beyond the end the bytes read as undefined, which fails the test for a number below 128.
     const first = bytes[position]!;
     if (first < 128) {
       this.position = position + 1;
@@ -47,7 +47,7 @@ export class VarintReader {
     return value;
   }
 
-  /** Moves past `length` bytes, which must not end behind `end`, and returns where they began. */
+  /** Moves past `length` bytes, which must not extend beyond `end`, and returns their start position. */
   skip(length: number, end: number): number {
     const at = this.position;
     if (length < 0 || length > end - at) {

@@ -6,14 +6,14 @@ import { listsOf } from "./changes/data_contract.ts";
 import type { Metadata, RuleSet, StoredSchema } from "./records.ts";
 
 /**
- * An identifier that is equal in all registries: the MD5 of a schema's content, as a UUID. A schema that came from
- * another registry keeps the one that it had there, because data may name it.
+ * An identifier that is equal in all registries: the MD5 of a schema's content, as a UUID. A schema from another
+ * registry keeps its original GUID, because data may refer to it.
  */
 export function guidOf(schema: StoredSchema): string {
   return schema.guid ?? hashOf(schema, { isFormer: false });
 }
 
-/** All GUIDs that records may name it by. Sluice 0.1.0 computed another one for some schemas. */
+/** All GUIDs by which records may refer to the schema. Sluice 0.1.0 computed a different GUID for some schemas. */
 export function guidsOf(schema: StoredSchema): string[] {
   const isPlain = schema.references.length === 0 && schema.metadata === null && schema.ruleSet === null;
   return isPlain || schema.guid !== undefined
@@ -37,7 +37,7 @@ function hashOf(
       isFormer ? `${version}` : Uint8Array.of(version >>> 24, version >>> 16, version >>> 8, version),
     );
   }
-  // The byte tells a part that is empty from one that is not there.
+  // The byte distinguishes an empty part from a missing one.
   if (metadata !== null) hash.update("\x01").update(metadataText(metadata, entriesOf));
   if (ruleSet !== null) hash.update("\x01").update(rulesText(ruleSet, entriesOf));
   return javaUuid(hash.digest());

@@ -1,4 +1,4 @@
-/** Puts a registry together on clients of the cluster that has its topic. */
+/** Builds a registry from clients of the cluster that holds its topic. */
 
 import type { Cluster } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";

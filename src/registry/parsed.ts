@@ -1,4 +1,4 @@
-/** Schemas for the fence, each with all that it refers to. */
+/** Schemas for the fence, each with all schemas that it refers to. */
 
 import { RecentMap } from "../core/collections/recent_map.ts";
 import type { Clock } from "../platform/platform.ts";
@@ -10,7 +10,7 @@ import type { SchemaReference, StoredSchema } from "./records.ts";
 import type { RegistryState } from "./state.ts";
 import { contextOf, subjectSeenFrom } from "./subjects.ts";
 
-/** How many schemas one may refer to, directly or not, and how long their texts may be together. */
+/** How many schemas a schema may refer to, directly or indirectly, and the limit for their total text length. */
 const MAX_REFERENCES = 1_000;
 const MAX_REFERENCED_LENGTH = 8_388_608;
 /** How long an unused parsed schema stays in memory, in milliseconds. */
@@ -31,7 +31,7 @@ export class ParsedSchemas {
   /** A schema of the registry. One that came from another registry may turn out to be unusable. */
   stored(schema: StoredSchema, state: RegistryState): FencedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");
-    // A missing reference may still come.
+    // A missing reference may still be registered later.
     if (parsed.failure === null) this.#parsed.set(schema, parsed);
     return parsed;
   }
@@ -82,7 +82,7 @@ class References {
     this.#deleted = deleted;
   }
 
-  /** The references by name, each before those that refer to it. Throws {@link SchemaError}. */
+  /** The references by name, each before the schemas that refer to it. Throws {@link SchemaError}. */
   textsOf(context: string, references: readonly SchemaReference[]): ReadonlyMap<string, string> {
     for (const reference of references) {
       if (!this.#texts.has(reference.name)) this.#add(context, reference);

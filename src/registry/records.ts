@@ -50,7 +50,7 @@ export interface StoredSchema {
   readonly metadata: Metadata | null;
   readonly ruleSet: RuleSet | null;
   readonly schema: string;
-  /** Whether it was deleted in a way that can be undone. */
+  /** Whether it was soft-deleted, which can be undone. */
   readonly deleted: boolean;
   /** The GUID that another registry gave it. */
   readonly guid?: string;
@@ -129,7 +129,7 @@ const json = (value: unknown) => encodeUtf8(JSON.stringify(value));
 export function encodeRecord(record: RegistryRecord): EncodedRecord[] {
   const encoded = { key: json(keyOf(record)), value: record.value === null ? null : json(valueOf(record)) };
   if (record.type !== "MODE") return [encoded];
-  // Modes were once written under keys without a prefix: compaction would keep them beside these.
+  // Modes were once written under keys without a prefix: compaction would keep those records beside the new ones.
   const former = json({ keytype: record.type, subject: record.subject, magic: 0 });
   return [{ key: former, value: null }, encoded];
 }
@@ -199,7 +199,7 @@ export function decodeRecord(
   return { ...record, value: { ...record.value, writtenMs } };
 }
 
-/** Undefined for what is not JSON. */
+/** Undefined for invalid JSON. */
 // deno-lint-ignore no-explicit-any -- callers check its type
 function jsonOf(bytes: Uint8Array): any {
   try {

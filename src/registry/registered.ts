@@ -19,7 +19,7 @@ import { findNamed, versionsLike } from "./reading/schema_named.ts";
 import { plainSchema } from "./changes/sent.ts";
 import { isValidSubject, parseSubject, subjectText, topicOf } from "./subjects.ts";
 
-/** An answer names so many subjects at most, those of the topic first. */
+/** A response lists at most this many subjects, those of the topic first. */
 const MAX_SUBJECTS = 100;
 
 class Versions implements RegisteredSchema {

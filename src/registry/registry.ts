@@ -51,7 +51,7 @@ export interface RegistryParts {
 const CHANGE_TIMEOUT_MS = 30_000;
 /** The back-off of nodes that fence each other. */
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
-/** The back-off is also up to so many times the duration of the attempt, because other nodes need as long. */
+/** The back-off also includes up to this multiple of the attempt's duration, because other nodes need as long. */
 const TURNS_TO_WAIT = 4;
 
 export class Registry {
@@ -105,7 +105,7 @@ export class Registry {
     return this.known;
   }
 
-  /** Makes a change, once, after all that other nodes have made before. Throws {@link RegistryError}. */
+  /** Applies a change exactly once, after all earlier changes by other nodes. Throws {@link RegistryError}. */
   async change<T>(decide: Decide<T>): Promise<T> {
     // Most clients register existing schemas, which needs no permission to write.
     const { records, result } = await decide(await this.newest());

@@ -20,7 +20,7 @@ export interface SchemaFinder {
   find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
   /** The newest version of a subject; null when there is none. */
   newest(subject: string): Promise<FoundSchema | null>;
-  /** The id of a schema, which becomes a version of the subject unless it is one. */
+  /** The id of a schema, which is registered as a version of the subject unless it already is one. */
   register(subject: string, body: SchemaBody): Promise<number>;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** The state from the records of `_schemas`, in memory: every look-up is one in a map. */
+/** The in-memory state built from the records of `_schemas`: every look-up is a map access. */
 
 import { addTo } from "../core/collections/lists.ts";
 import { finish, type PlainSteps } from "../core/work/steps.ts";
@@ -31,7 +31,7 @@ class Context {
 }
 
 export class RegistryState {
-  /** The versions of each subject, the first one first. */
+  /** The versions of each subject, oldest first. */
   readonly #subjects = new Map<string, StoredSchema[]>();
   readonly #contexts = new Map<string, Context>();
   /** By the subject and version that others refer to. */
@@ -88,7 +88,7 @@ export class RegistryState {
     }
   }
 
-  /** The versions of a subject, the first one first. */
+  /** The versions of a subject, oldest first. */
   versions(subject: string, deleted: Deleted = "with"): readonly StoredSchema[] {
     return (this.#subjects.get(subject) ?? []).filter((one) => isWanted(one, deleted));
   }
@@ -110,8 +110,8 @@ export class RegistryState {
   }
 
   /**
-   * The subjects in the order of their names: all, or those in `within`, which is a subject or a context. One of which
-   * a version is left is not a deleted one.
+   * The subjects sorted by name: all, or those in `within`, which is a subject or a context. A subject does not count
+   * as deleted while one of its versions remains.
    */
   subjects(deleted: Deleted, within: string | null = null): string[] {
     const isContext = within !== null && within === contextPrefix(contextOf(within));
@@ -124,7 +124,7 @@ export class RegistryState {
     return found.sort();
   }
 
-  /** The versions that have an id, which are one schema. Those that were deleted softly are among them. */
+  /** The versions with this id, which all have the same schema. Includes soft-deleted versions. */
   byId(id: number, context = DEFAULT_CONTEXT): readonly StoredSchema[] {
     return this.#contexts.get(context)?.byId.get(id) ?? [];
   }
@@ -187,7 +187,7 @@ export class RegistryState {
     return all.filter((one) => isWanted(one, deleted));
   }
 
-  /** The subject that a name stands for: another one where the name's config has an alias. */
+  /** Resolves a subject name: returns another subject if the name's config has an alias. */
   behind(name: string): string {
     const alias = this.config(name)?.alias;
     return alias ? subjectSeenFrom(contextOf(name), alias) : name;
@@ -205,8 +205,8 @@ export class RegistryState {
   }
 
   /**
-   * The settings for a subject: its own, or its context's, or the global ones. The compatibility level is the first one
-   * of these, so that a subject that only has other settings keeps that of the registry.
+   * The settings for a subject: its own, or its context's, or the global ones. The compatibility level comes from the
+   * first of these that sets one, so a subject with only other settings keeps the registry's level.
    */
   configFor(subject: string): RegistryConfig | null {
     const [config, ...wider] = inScope(this.#configs, subject);
@@ -227,7 +227,7 @@ export class RegistryState {
       : inScope(this.#modes, subject)[0] ?? "READWRITE";
   }
 
-  /** The context of this name and its subjects, as far as they have modes of their own. */
+  /** The named context and those of its subjects that have their own modes. */
   withModesIn(context: string): (string | null)[] {
     return [...this.#modes.keys()].filter((one) => contextOf(one ?? "") === context);
   }
@@ -296,7 +296,7 @@ export class RegistryState {
   }
 }
 
-/** Equal for schemas that are the same. Most have nothing but their text, which is then not copied. */
+/** A key that is equal for equal schemas. Most schemas have only their text, which is then not copied. */
 function contentKey({ schemaType, schema, references, metadata, ruleSet }: Content): string {
   if (schemaType === "AVRO" && references.length === 0 && metadata === null && ruleSet === null) {
     return schema;

@@ -36,7 +36,7 @@ export function contextOf(subject: string): string {
   return parseSubject(subject).context;
 }
 
-/** The subject of a reference from a schema in `context`: without its own context it is in the same one. */
+/** The subject of a reference from a schema in `context`: a subject without an explicit context is in `context`. */
 export function subjectSeenFrom(context: string, subject: string): string {
   const parsed = parseSubject(subject);
   return parsed.context === DEFAULT_CONTEXT ? subjectText({ ...parsed, context }) : subject;

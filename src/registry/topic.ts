@@ -1,10 +1,10 @@
 /**
- * The topic `_schemas`: its only partition is read up to its end for each request that needs the newest state, and
- * written in transactions.
+ * The topic `_schemas`: its only partition is read to its end for each request that needs the newest state, and written
+ * in transactions.
  *
  * All nodes write under one transactional id. A node that takes the id fences its last owner and aborts that owner's
- * open transaction (KIP-98). It then reads all records and decides what to write, and can commit that only while it
- * still has the id. So the writes of all nodes happen one after the other, without a leader.
+ * open transaction (KIP-98). It then reads all records and decides what to write, and can commit only while it still
+ * has the id. So the writes of all nodes are serialized, without a leader.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -23,7 +23,7 @@ import { RegistryState } from "./state.ts";
 
 export const SCHEMAS_TOPIC = "_schemas";
 const TRANSACTIONAL_ID = "schema-registry";
-/** A transaction that takes longer is aborted by the brokers, in milliseconds. */
+/** The transaction timeout in milliseconds, after which the brokers abort a transaction. */
 const TIMEOUT_MS = 10_000;
 /** The interval between checks whether a committed record is visible, in milliseconds. */
 const CHECK_INTERVAL_MS = 2;
@@ -47,7 +47,7 @@ interface Writer {
 export class SchemasTopic {
   readonly #parts: TopicParts;
   #state = new RegistryState();
-  /** The state that is being read: until the first end of the topic, schemas are missing in it. */
+  /** The state that is being loaded: it lacks schemas until the end of the topic is reached for the first time. */
   #coming = new RegistryState();
   readonly #follower: TopicFollower;
   readonly #reads = new SharedRuns(() => this.#readToEnd());

@@ -13,10 +13,12 @@ import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 
 const QUOTE = 0x22;
-/** Marks the digits of a bigint. No text in data begins with it: half of a surrogate pair has no UTF-8. */
+/**
+ * Marks the digits of a bigint. No text in data begins with this mark, because a lone surrogate has no UTF-8 encoding.
+ */
 const BIGINT = "\ud800";
 
-/** Something odd in data that could be shown nevertheless. */
+/** An anomaly in data that could still be shown. */
 export interface Remark {
   readonly text: string;
   /** Whether the data break their schema. Otherwise they are valid, and only their JSON is unusual. */
@@ -25,7 +27,9 @@ export interface Remark {
 
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
-  /** For {@link decodeValue} all 64-bit integers are numbers, or marked as bigints. Nobody reads the JSON of a check. */
+  /**
+   * For {@link decodeValue} all 64-bit integers are numbers, or marked as bigints. For a check, the JSON is never read.
+   */
   purpose: "text" | "value" | "check" = "text";
   /** The largest JSON of one key or value. */
   maxBytes = MAX_JSON_BYTES;
@@ -122,7 +126,10 @@ export function decodeText(
   return output.textFrom(0);
 }
 
-/** The same as a value. A 64-bit integer of Avro or Protobuf is a number, or a bigint where no number is exact. */
+/**
+ * Like {@link decodeText}, but returns a value. A 64-bit integer of Avro or Protobuf is a number, or a bigint where a
+ * number would be inexact.
+ */
 export function decodeValue(schema: Schema, data: Uint8Array): unknown {
   const text = decodeText(schema, data, Object.assign(new JsonOutput(), { purpose: "value" as const }));
   if (schema.type === "JSON" || !text.includes('"\\ud800')) return JSON.parse(text);

@@ -1,4 +1,4 @@
-/** Finds the parser of a type of schema. Each one is loaded when its first schema comes: they are large. */
+/** Finds the parser for a schema type. Parsers are large, so each is loaded for its first schema. */
 
 import type { ParseSchema, SchemaType } from "./schema.ts";
 import { SCHEMA_TYPES, SchemaError } from "./schema.ts";

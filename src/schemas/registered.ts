@@ -8,12 +8,15 @@ export interface RegisteredSchema {
   isOf(subject: string): boolean;
 }
 
-/** The name of the record or message in some data, or what is wrong with them. */
+/** The name of the record or message type in some data, or the error in the data. */
 export type Inspection =
   | { readonly recordName: string }
   | { readonly problem: string; readonly isAtLimit: boolean };
 
-/** Asks for the schema that records name, or else registers a text, or else asks for the newest version. */
+/**
+ * One of three requests, in this order: for the schema that records refer to, to register a text, or for the newest
+ * version.
+ */
 export interface SchemaQuestion {
   readonly subject: string;
   readonly name: SchemaName | null;
@@ -33,11 +36,11 @@ export type SchemaAnswer =
 export interface RegisteredSchemas {
   /** A schema by its id or GUID, from memory; null when it is not known. */
   find(name: SchemaName): RegisteredSchema | null;
-  /** Resolves when everything is known that was registered before the call. Rejects when that cannot be read. */
+  /** Resolves when all schemas registered before the call are known. Rejects when they cannot be read. */
   refresh(): Promise<void>;
   /** Resolves when {@link find} knows GUIDs. */
   indexGuids(): Promise<void>;
-  /** Looks at data with schemas of {@link find}, in their order, a few at a time. */
+  /** Inspects data with schemas from {@link find}, in order, a few at a time. */
   inspect(
     items: readonly { readonly schema: RegisteredSchema; readonly data: Uint8Array }[],
     options: { readonly topic: string; readonly checksData: boolean },

@@ -22,7 +22,7 @@ export interface Incompatibility {
   /** Where in the schema of the reader. */
   readonly path: string;
   /**
-   * A sentence that calls the two "the reader schema" and "the writer schema". Callers may replace these words,
+   * A sentence that calls the two schemas "the reader schema" and "the writer schema". Callers may replace these words,
    * because clients of a registry expect "new" and "old".
    */
   readonly description: string;
@@ -34,7 +34,7 @@ export interface Incompatibility {
 export interface SchemaSource {
   readonly type: SchemaType;
   readonly text: string;
-  /** The texts of all schemas that it needs, by name, each before those that use it. */
+  /** The texts of all schemas that this schema needs, by name, each before the schemas that use it. */
   readonly references: readonly (readonly [name: string, text: string])[];
 }
 
@@ -47,7 +47,7 @@ export interface Schema<Model = unknown> {
   readonly canonical: string;
   /** The text that is the same for all schemas that mean the same (`normalize=true`). */
   readonly normalized: string;
-  /** For Avro: the canonical text with all types that it refers to in place (`format=resolved`). */
+  /** For Avro: the canonical text with all referenced types inlined (`format=resolved`). */
   readonly resolved?: string;
   /** The base64 of its binary form, for types that have one (`format=serialized`). */
   readonly serialized?: string;
@@ -55,7 +55,9 @@ export interface Schema<Model = unknown> {
   readonly withoutExtensions?: string;
   /** The full name of the record or message, for subject name strategies; null where there is none. */
   readonly recordName: string | null;
-  /** The same for the message type of a record's data, where a schema can have several. Throws for invalid data. */
+  /**
+   * The full name of the message type in a record's data, for schemas that can have several. Throws for invalid data.
+   */
   recordNameIn?(data: Uint8Array): string;
   /** The names of the fields of a record, or of the first message. */
   readonly fieldNames: readonly string[];
@@ -69,20 +71,20 @@ export interface Schema<Model = unknown> {
   incompatibilitiesWith(writer: Schema<Model>): readonly Incompatibility[];
   /** Decodes a record's data, which follow the schema id, to JSON text. Throws {@link SchemaError}. */
   decode(data: Uint8Array): string;
-  /** The same for `JsonOutput.append`, as far as the data can be shown. */
+  /** Decodes for `JsonOutput.append`, as far as the data can be shown. */
   writeJson(data: ByteReader, output: JsonOutput): void;
   /** The data of a record, without the schema id in front. Throws {@link SchemaError}. */
   encode(json: string): Uint8Array;
   /**
-   * For Protobuf: {@link encode} for another message than the first, by its name with or without the package. Throws
-   * {@link SchemaError} where the schema has none of this name.
+   * For Protobuf: {@link encode} for a message other than the first, by its name with or without the package. Throws
+   * {@link SchemaError} when the schema has no message with this name.
    */
   encoderOf?(message: string): (json: string) => Uint8Array;
 }
 
 /**
- * Parses a schema. `references` has the texts of all schemas that it needs, directly or not, by the name of the
- * reference, each before those that use it. Throws {@link SchemaError}.
+ * Parses a schema. `references` has the texts of all schemas that it needs, directly or indirectly, by reference name,
+ * each before the schemas that use it. Throws {@link SchemaError}.
  */
 export type ParseSchema = (text: string, references: ReadonlyMap<string, string>) => Schema;
 

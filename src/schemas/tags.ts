@@ -1,4 +1,4 @@
-/** Tags on records and fields. They are part of a schema's text; rules and users go by them. */
+/** Tags on records and fields. They are part of a schema's text; rules and users rely on them. */
 
 /** A record or a field, as clients of a registry name it. */
 export interface EntityName {
@@ -7,12 +7,12 @@ export interface EntityName {
 }
 
 export interface TaggedEntity {
-  /** Some have two names: the first is the one to show. */
+  /** Some entities have two names; the first is the display name. */
   readonly names: readonly EntityName[];
   readonly tags: readonly string[];
 }
 
-/** Gets each record and field, and returns the tags that it is to have. */
+/** Is called for each record and field, and returns its new tags. */
 export type EditTags = (entity: TaggedEntity) => readonly string[];
 
 /** The property with the tags in schemas that are JSON. */

@@ -42,7 +42,7 @@ export function schemaDataOf(
   headers: Headers,
 ): SchemaData | null {
   if (bytes === null) return null;
-  // The last header counts, as in Confluent's clients: a copy may keep that of the original.
+  // The last header counts, as in Confluent's clients: a copied record may still have the original's header.
   for (let at = headers.length - 1; at >= 0; at--) {
     const { key, value } = headers[at]!;
     const named = key === SCHEMA_HEADERS[part] && value !== null ? withName(value) : null;
@@ -67,15 +67,15 @@ function withName(bytes: Uint8Array): SchemaData | null {
 export type Encode = (json: string) => Uint8Array;
 
 /**
- * Writes with a schema and puts its id in front. `message` is that of a Protobuf schema; the first one by default.
- * Throws {@link SchemaError} when there is no such message.
+ * Encodes with a schema and puts its id in front. `message` selects the message of a Protobuf schema; the first one by
+ * default. Throws {@link SchemaError} when there is no such message.
  */
 export function encoderOf(id: number, schema: Schema, message?: string): Encode {
   const encode = dataEncoderOf(schema, message);
   return (json) => withId(id, encode(json));
 }
 
-/** The same without the id. */
+/** Like {@link encoderOf}, without the id. */
 export function dataEncoderOf(schema: Schema, message?: string): Encode {
   if (message === undefined) return (json) => schema.encode(json);
   if (schema.encoderOf !== undefined) return schema.encoderOf(message);
@@ -86,7 +86,7 @@ export function withId(id: number, data: Uint8Array): Uint8Array {
   return concatenate([Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id), data]);
 }
 
-/** The data as programs without a registry write them: Protobuf loses the indexes of its message in front. */
+/** The data as programs without a registry write them: for Protobuf, the leading message indexes are removed. */
 export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
   if (type !== "PROTOBUF") return data;
   const reader = new ByteReader(data);

@@ -8,7 +8,7 @@ export function tokenHmac(secret: string, tokenId: string): Uint8Array {
   return new Uint8Array(createHmac("sha512", secret).update(tokenId).digest());
 }
 
-/** Whether a principal may create and see tokens: after a login, but not one with a token. */
+/** Whether a principal may create and see tokens: only after a login that did not use a token. */
 export function mayHaveTokens(principal: Principal): boolean {
   return principal.isByToken !== true && principalText(principal) !== principalText(ANONYMOUS);
 }

@@ -14,7 +14,7 @@ import type { Tls, TlsContext } from "../platform/network/tls.ts";
 import { type SslConfigs, storeFiles, tlsMaterial } from "./ssl_configs.ts";
 
 const DAY_MS = 86_400_000;
-/** How long before a certificate expires there is a daily warning, in milliseconds. */
+/** How long before a certificate expires the daily warnings begin, in milliseconds. */
 const EXPIRY_WARNING_MS = 14 * DAY_MS;
 /** How often the files are checked for changes, in milliseconds. */
 const CHECK_INTERVAL_MS = 2_000;

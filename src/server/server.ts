@@ -184,7 +184,7 @@ export class Server {
       try {
         const stream = await listener.accept();
         if (stream === null) return;
-        // It arrived while the server stopped, too late to be closed with the others.
+        // The connection arrived while the server was stopping, too late to be closed with the others.
         if (this.#stopping) return stream.close();
         backoffMs = 1;
         await this.#newcomers.pass();
@@ -248,7 +248,7 @@ export class Server {
     void connection.run().then(() => this.#forget(connection));
   }
 
-  /** How many connections count for the limits if a listener gets one more. */
+  /** The connection counts for the limits, including one more connection on this listener. */
   #countWith(listener: string): { readonly overListener: number; readonly count: number } {
     let count = 1;
     for (const open of this.#limited.values()) count += open;

@@ -30,7 +30,7 @@ export class ApiStats {
   readonly total = new Histogram();
   /** Waiting for earlier requests. */
   readonly queue = new Histogram();
-  /** Time in the handler, until it answers or waits. */
+  /** Time in the handler, until it returns a response or starts to wait. */
   readonly local = new Histogram();
   /** Waiting for other nodes, the disk, or new data. */
   readonly remote = new Histogram();

@@ -14,7 +14,7 @@ export interface LocalRunOptions {
   failed(failure: Failure): void;
   late?(late: LateRecord): void;
   warn?(problem: RecordProblem): void;
-  /** After so many milliseconds without a record, stream time follows the clock. */
+  /** After this many milliseconds without a record, stream time follows the clock. */
   readonly idleTimeoutMs?: number | null;
 }
 

@@ -2,7 +2,7 @@
 
 import { UsageError } from "../core/errors.ts";
 
-/** Also one of another realm, as in Jest. */
+/** Also detects a promise of another realm, as in Jest. */
 function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof value === "object" &&
     typeof (value as Partial<PromiseLike<unknown>> | null)?.then === "function";

@@ -42,6 +42,6 @@ export interface SinkRecord {
   readonly partition?: number | undefined;
   /** Determines the partition instead of the key, so that all windows of a key are in the same one. */
   readonly partitionKey?: Uint8Array | undefined;
-  /** The program's choice among so many partitions. */
+  /** The program's choice among `count` partitions. */
   readonly partitioner?: ((count: number) => number) | undefined;
 }

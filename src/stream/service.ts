@@ -31,7 +31,7 @@ export interface StreamEvents {
   state: StreamState;
   /** The tasks that this instance runs now, such as `0_3`. */
   tasks: readonly string[];
-  /** A problem that the instance goes on after. Without a listener it is printed on standard error. */
+  /** A problem that does not stop the instance. Without a listener it is printed on standard error. */
   warning: string;
   /** The error that has ended the instance. Without a listener it is printed on standard error. */
   error: Error;
@@ -57,7 +57,7 @@ export interface QueriedStore<V, K> {
   get(key: K, options?: { readonly asOfMs?: number }): Promise<V | null>;
   /** The rows from one key to another, both included, in the order of the bytes of their keys. */
   range(options?: { readonly from?: K; readonly to?: K; readonly limit?: number }): Promise<StoreRow<V, K>[]>;
-  /** The windows that start in a time, or the sessions that end in it; of one key, or of all. */
+  /** The windows that start in a time range, or the sessions that end in it; of one key, or of all keys. */
   windows(
     options?: {
       readonly key?: K;
@@ -89,8 +89,8 @@ const START_OPTIONS: readonly (keyof StartOptions)[] = [
 ];
 
 /**
- * Runs what `declare` declares: a function that calls `stream` and `table`, or `() => import("./app.ts")`. Resolves when
- * the instance has joined its group, and rejects when it cannot start.
+ * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
+ * import("./app.ts")`. Resolves when the instance has joined its group, and rejects when it cannot start.
  */
 export async function start(declare: () => unknown, options: StartOptions): Promise<RunningStream> {
   checked("start", options, START_OPTIONS);

@@ -32,16 +32,16 @@ export interface TestOutput<V, K> {
 export interface TestOptions {
   /** Names the internal topics. */
   readonly applicationId?: string;
-  /** What the clock shows at first, in milliseconds since 1970. */
+  /** The initial time of the clock, in milliseconds since 1970. */
   readonly startMs?: number;
-  /** After so long without a record, the time of windows follows the clock, as with `--idle-timeout`. */
+  /** After this time without a record, the time of windows follows the clock, as with `--idle-timeout`. */
   readonly idleTimeout?: Duration;
 }
 
 export interface StreamTest {
   /** How many records have come too late for a window, a join or a history. */
   readonly lateRecords: number;
-  /** The different warnings so far, as of a null key or a rounded integer. */
+  /** The distinct warnings so far, such as for a null key or a rounded integer. */
   readonly warnings: readonly string[];
   /** Gives a record to the program; resolves when it has been processed, and rejects when the program fails. */
   send(topic: string, record: TestInput): Promise<void>;
@@ -51,7 +51,10 @@ export interface StreamTest {
   read<V = unknown, K = unknown>(topic: string): TestOutput<V, K>[];
 }
 
-/** Runs what `declare` declares: a function that calls `stream` and `table`, or `() => import("./app.ts")`. */
+/**
+ * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
+ * import("./app.ts")`.
+ */
 export async function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
   const { applicationId = "test", idleTimeout } = checked("testStream", options, [
     "applicationId",

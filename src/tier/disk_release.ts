@@ -1,6 +1,6 @@
 /**
- * Gives up the segments of a disk that its retention has released. The store is asked first whether it still has their
- * batches: an object may have disappeared since it was listed, and then the disk has the only copy.
+ * Deletes the local segments that local retention has released. It first checks that the store still has their batches:
+ * an object may have disappeared since it was listed, and then the disk has the only copy.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -65,7 +65,7 @@ export class DiskRelease {
       confirmedTo = to;
       const end = Math.min(to, offset, log.copiedTo);
       if (log.isBusy || log.truncations !== truncations || end <= log.logStartOffset) return;
-      // The segments of the disk may end elsewhere than the stored ones.
+      // Local segments may end at different offsets than the stored segments.
       const whole = end === offset ? end : log.segments.list[log.segments.indexOf(end)]!.baseOffset;
       log.expireTo(whole, log.config.fileDeleteDelayMs);
     }

@@ -59,7 +59,7 @@ export interface TierContext {
   readonly logger: Logger;
   readonly memory: ReadMemory;
   readonly brokerId: NodeId;
-  /** Resolves when so many bytes may be copied. */
+  /** Resolves when this number of bytes may be copied. */
   readonly copyTurn: (bytes: number) => Promise<void>;
 }
 
@@ -69,21 +69,21 @@ export interface TierOwner {
   /** Whether this broker leads the partition for certain. */
   readonly isLeader: () => boolean;
   /**
-   * Whether the partition was led here without remote storage until now, so that nothing can be missing there: what was
-   * there before was given up.
+   * Whether this broker has led the partition without remote storage until now. Then nothing can be missing from the
+   * store: its earlier content was given up.
    */
   readonly isNew: boolean;
   /** Whether the log is empty although the partition has had a leader before: its disk may have been lost. */
   readonly mayBeLost: boolean;
-  /** Records that were asked for have come, or cannot be read. */
+  /** Called when requested records have arrived, or cannot be read. */
   readonly onCome: () => void;
-  /** The store has something else than was known: {@link PartitionTier.work} asks it. */
+  /** Called when the store differs from the known state: {@link PartitionTier.work} then queries the store. */
   readonly onStale: () => void;
 }
 
 export class PartitionTier {
   readonly reads: TieredReads;
-  /** Why the last work on it failed; null when it did not. */
+  /** Why the last task of this partition failed; null when it succeeded. */
   #failure: string | null = null;
   /** The damage that was logged last. */
   #reported: string | null = null;
@@ -98,14 +98,14 @@ export class PartitionTier {
   readonly #release: DiskRelease;
   /** Where the log ended when this broker began to lead; Infinity once {@link #reconcile} has compared it. */
   #ledFrom: number;
-  /** What is stored below was given up when remote storage was turned off. */
+  /** The stored records below this offset were given up when remote storage was turned off. */
   readonly #givenUpTo: number;
   /** The parts with records that are not deleted. */
   #inForce: readonly SegmentInForce[] = [];
   #endOffset = -1;
   #isLoaded = false;
   #isEndUnknown: boolean;
-  /** Whether the log and the last listing agree. Until then the disk gives up nothing. */
+  /** Whether the log and the last listing agree. Until they do, no local segment is deleted. */
   #isReconciled = false;
   #loading: Promise<void> | null = null;
   #reconciling: Promise<void> | null = null;
@@ -144,7 +144,7 @@ export class PartitionTier {
       onCome: () => owner.onCome(),
       onFailed: (error) => {
         logger.warn("could not read from remote storage", { partition: this.#name, reason: error.message });
-        // An object may be cut short. A listing shows that.
+        // An object may be truncated. A listing would show that.
         if (this.#isLoaded) this.#schedule.onDoubt();
       },
     });
@@ -156,7 +156,7 @@ export class PartitionTier {
       if (!this.#damage.onFault(key, error)) return;
       this.#use();
     } else if (isDamaged) this.#stored.suspects.add(key + part);
-    // Another leader may have removed it, or stored another copy.
+    // Another leader may have removed the object, or stored another copy.
     this.#onMissed();
   }
 
@@ -175,12 +175,12 @@ export class PartitionTier {
     return this.#isReconciled;
   }
 
-  /** Whether the objects must be listed again, because a read has missed one. */
+  /** Whether the objects must be listed again, because a read has found one missing. */
   get isStale(): boolean {
     return this.#schedule.hasMissed;
   }
 
-  /** Whether the partition may end behind its empty log. Nothing may be appended until the store has answered. */
+  /** Whether the partition may end beyond its empty log. Nothing may be appended until the store has responded. */
   get isEndUnknown(): boolean {
     return this.#isEndUnknown;
   }
@@ -210,7 +210,10 @@ export class PartitionTier {
     };
   }
 
-  /** Where the partition begins, on the disk or in the store. Until the latter is known, it is the former. */
+  /**
+   * The start offset of the partition, on the disk or in the store. Until the store's start is known, this is the
+   * disk's start.
+   */
   get startOffset(): number {
     const { logStartOffset } = this.#owner.log;
     return this.#isLoaded
@@ -218,7 +221,7 @@ export class PartitionTier {
       : logStartOffset;
   }
 
-  /** The records below were deleted by a recorded decision. */
+  /** The records below this offset were deleted by a recorded decision. */
   get #start(): number {
     return Math.max(this.#stored.start, this.#givenUpTo);
   }
@@ -241,7 +244,10 @@ export class PartitionTier {
     return this.#damage.describe({ inForce: this.#inForce, missing: this.missing });
   }
 
-  /** The offset behind the last record that was in the store since this broker leads; -1 when there was none. */
+  /**
+   * The offset after the last record that has been in the store since this broker became leader; -1 when there was
+   * none.
+   */
   get endOffset(): number {
     return this.#endOffset;
   }
@@ -252,7 +258,7 @@ export class PartitionTier {
     return epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
   }
 
-  /** Whether the store has a record that the disk has no more, or may have it. */
+  /** Whether the store has, or may have, a record that is no longer on the disk. */
   mayHold(offset: number): boolean {
     return offset < this.#owner.log.logStartOffset && (!this.#isLoaded || offset >= this.startOffset);
   }
@@ -282,14 +288,14 @@ export class PartitionTier {
     if (!this.#isLoaded) await this.refresh();
   }
 
-  /** Does all that there is to do now. Throws StoreError and DiskError. */
+  /** Does all work that is due now. Throws StoreError and DiskError. */
   async work(): Promise<void> {
     const isDue = this.#schedule.isDue({ hasGaps: this.#gaps.length > 0 }) || this.#stored.isHistoryChanged;
     if (!this.#isLoaded || isDue) await this.refresh();
     const { log, isLeader } = this.#owner;
     if (!isLeader()) return;
     await this.#whenReconciled();
-    // What producers write meanwhile has to wait, because other partitions do.
+    // Records that producers write meanwhile have to wait, because other partitions are waiting.
     const { logEndOffset } = log;
     try {
       await this.expire();
@@ -319,11 +325,11 @@ export class PartitionTier {
     this.reads.clear();
     this.#isLoaded = true;
     if (isFollowing) return this.#beginLog(this.#start);
-    // Reads go on in a store that this node cannot write to. Its next task reports that.
+    // Reads continue in a store that this node cannot write to. The node's next task reports the write failure.
     if (this.#owner.isLeader()) await this.#whenReconciled().catch(exceptOfStore);
   }
 
-  /** For the functions that do parts of the work. The log may have moved since the last call. */
+  /** The state for the functions that do parts of the work. The log may have moved since the last call. */
   get #parts() {
     return {
       ...this.#context,
@@ -365,8 +371,8 @@ export class PartitionTier {
       throw new StoreError(`${this.#name} may have another leader`);
     }
     await discardDiverging(this.#parts);
-    // After an unclean election the log may end before the partition's start, and the records that it gets next would
-    // count as deleted. So the partition begins there again.
+    // After an unclean election the log may end before the partition's start, and its next records would count as
+    // deleted. So the partition's start moves back to the end of the log.
     if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
     this.#ledFrom = Infinity;
     await this.#stored.raiseStart(this.#givenUpTo);
@@ -376,8 +382,8 @@ export class PartitionTier {
   }
 
   /**
-   * A former leader may have deleted local segments that the store does not list yet. Until it does, reads must fail
-   * instead of reporting them as deleted.
+   * A former leader may have deleted local segments that the store does not list yet. Until the store lists them, reads
+   * must fail instead of reporting them as deleted.
    */
   #requireWhole(): void {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
@@ -420,7 +426,7 @@ export class PartitionTier {
     this.#copies.copiedBytes += copied.sizeBytes;
     this.#stored.add(copied);
     this.#use();
-    // Otherwise it would be copied again and again.
+    // Otherwise the segment would be copied again and again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
       `${this.#name}: the upload up to offset ${copied.endOffset} is ignored because of its leader epochs`,
@@ -438,8 +444,8 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the log's start offset to the one in the store. A former leader must not: what its successor has given up
-   * would count as replicated, and so would its own records there, which nobody else has.
+   * Raises the log's start offset to the store's. A former leader must not do this: the offsets that its successor has
+   * deleted would count as replicated, and so would its own records at those offsets, which no other replica has.
    */
   #beginLog(offset: number): void {
     const { log, isLeader } = this.#owner;
@@ -453,7 +459,7 @@ export class PartitionTier {
     this.#use();
   }
 
-  /** Goes on without the missing records, for this leader and all later ones. Throws StoreError. */
+  /** Continues without the missing records, for this leader and all later ones. Throws StoreError. */
   async acceptLoss(): Promise<void> {
     if (this.missing.length === 0) return;
     await this.#whenReconciled();
@@ -479,7 +485,7 @@ export class PartitionTier {
     return bytes.subarray(0, 0);
   }
 
-  /** The first record whose timestamp is at or after `timestampMs`, of those that are in the store only. */
+  /** The first record whose timestamp is at or after `timestampMs`, among the records that are only in the store. */
   async offsetForTimestamp(timestampMs: Long): Promise<TimestampSearch> {
     await this.whenLoaded();
     const { log } = this.#owner;
@@ -514,10 +520,10 @@ export class PartitionTier {
   }
 
   #use(): void {
-    // Another tier may tell by now what is copied, or none.
+    // By now another tier, or no tier, may be responsible for reporting what is copied.
     if (this.#isClosed) return;
     const { log } = this.#owner;
-    // The log of a node that follows knows the epochs of the other cluster only up to its end.
+    // The log of a following node knows the epochs of the other cluster only up to its own end offset.
     const lineage = this.#context.isFollowing ? ANY_LINEAGE : log;
     const select = (segments: readonly SegmentEntry[]) => segmentsInForce(segments, lineage);
     const parts = this.#damage.choose(this.#stored.all, select);

@@ -17,7 +17,7 @@ export interface CopierParts extends RemovalParts {
   readonly stored: StoredSegments;
   readonly brokerId: NodeId;
   readonly isEncoding: boolean;
-  /** Resolves when so many bytes may be copied. */
+  /** Resolves when this number of bytes may be copied. */
   readonly copyTurn: (bytes: number) => Promise<void>;
   /** Whether this broker still leads the partition. */
   readonly isLeader: () => boolean;
@@ -52,7 +52,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     ...{ log, segment, brokerId, partition, isEncoded: parts.isEncoding },
     newId: (lastCrc) => stored.newId(lastCrc),
     isWanted: () => parts.isLeader() && clock.monotonicMs() < untilMs,
-    // A sweep removes it later, if this node may not yet.
+    // If this node may not remove the object yet, a sweep removes it later.
     remove: async (key, reason) => {
       if (rights.mayRemove(key)) await removeSegment(parts, key, reason);
     },

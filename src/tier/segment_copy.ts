@@ -35,7 +35,7 @@ export interface SegmentCopy {
   /** Whether the store may compress or encrypt it. */
   readonly isEncoded: boolean;
   readonly brokerId: NodeId;
-  /** Whether the copy may still be made to count. */
+  /** Whether the copy may still take effect. */
   readonly isWanted: () => boolean;
   /** Removes the objects of a copy that does not count. */
   readonly remove: (key: string, reason: string) => Promise<void>;
@@ -68,7 +68,7 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
       return described;
     }
   } catch (error) {
-    // The manifest may have arrived although no answer came, and another leader may already count on the segment.
+    // The manifest may have been stored although no response came, and another leader may already rely on the segment.
     if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
@@ -120,8 +120,8 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
       new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
-    // Also those whose markers come later: the next leader may have a log that begins before such a marker, and then
-    // it does not know that records here belong to it.
+    // Includes transactions whose markers come later. The next leader may have a log that begins before such a marker,
+    // and then it does not know that records here belong to that transaction.
     transaction: TxnIndex.of(abortedTransactions(log, segment.baseOffset, { endOffset })).encode(),
   };
   const { indexes, ranges } = joinIndexes(parts);
@@ -142,8 +142,8 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
 }
 
 /**
- * The epochs with records from `offset` on. The first begins there, which also tells, as in Kafka, what was given up of
- * the segment before it was copied.
+ * The epochs with records from `offset` on. The first epoch begins at `offset`. As in Kafka, this also shows which part
+ * of the segment was deleted before the copy.
  */
 function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegment["epochs"] {
   const first = epochs.findLastIndex(({ startOffset }) => startOffset <= offset);
@@ -153,7 +153,7 @@ function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegmen
   }));
 }
 
-/** The object of the indexes, and their places in it. */
+/** The object that holds the indexes, and their positions in it. */
 export function joinIndexes(parts: { readonly [Part in keyof IndexRanges]: Uint8Array }) {
   const ranges: { -readonly [Part in keyof IndexRanges]: IndexRanges[Part] } = { ...NO_RANGES };
   let position = 0;

@@ -27,16 +27,16 @@ export interface StoredPartition extends Manifests {
   readonly topicId: Uuid;
   readonly index: number;
   readonly objects: PartitionObjects;
-  /** Of the segments that have a manifest and all their batches. */
+  /** The parts in force of the segments that have a manifest and all their batches. */
   readonly inForce: readonly SegmentInForce<TieredSegment>[];
-  /** The keys of the segments that have a manifest and not all their batches. Deleted ones are left out. */
+  /** The keys of the segments that have a manifest but lack some batches. Deleted segments are left out. */
   readonly withoutBatches: readonly string[];
   /** The objects with batches that have no usable manifest, and that no leader has discarded. */
   readonly withoutManifest: readonly StoredObject[];
   /** The records below this offset were deleted by a recorded decision. */
   readonly deletedTo: number;
   readonly startOffset: number;
-  /** The offset behind the last record that the store is known to have had. */
+  /** The offset after the last record that the store is known to have had. */
   readonly endOffset: number;
 }
 
@@ -90,7 +90,7 @@ async function readPartition(
   };
 }
 
-/** The segments of the summary, which also tells of those whose objects are all gone. */
+/** The segments in the summary, which also lists segments whose objects are all gone. */
 async function summaryOf(
   store: ObjectStore,
   partition: TieredPartition,

@@ -6,7 +6,7 @@ import { newestMs } from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
-/** The offset behind the last of the oldest segments that retention gives up; 0 for none. */
+/** The offset after the last of the oldest segments that retention deletes; 0 for none. */
 export async function retainedFrom(
   log: PartitionLog,
   stored: readonly SegmentInForce[],
@@ -28,7 +28,7 @@ export async function retainedFrom(
 /** The partition's segments: those in the store, then those that are only on the disk. */
 function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   for (const part of stored) {
-    // Stored segments behind a gap are on the disk as well, and must not count twice.
+    // Stored segments after a gap are on the disk as well, and must not count twice.
     if (part.from > log.copiedTo) continue;
     const newest = part.segment.maxTimestampMs;
     yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };

@@ -1,11 +1,11 @@
-/** How long the work on a store may take before others may clean up behind it. */
+/** How long work on a store may take before other nodes may clean up after it. */
 
 export interface TierTimes {
-  /** A copy is given up after this long. */
+  /** The timeout of a copy. */
   readonly copyMs: number;
   /**
    * How often a leader lists the objects of a partition. Objects that belong to no segment in two listings are orphans,
-   * so this must be longer than a copy and the last request of an aborted one.
+   * so this must be longer than a copy plus the last request of an aborted copy.
    */
   readonly sweepMs: number;
   /** How long a store may take until it lists an object that it has. */

@@ -13,7 +13,7 @@ export interface Finding {
 }
 
 export class Findings {
-  /** What was found first; null while nothing is wrong. */
+  /** The first finding; null while nothing is wrong. */
   first: Finding | null = null;
   readonly #now: () => number;
 

@@ -7,7 +7,7 @@
 export class Life {
   readonly name: string;
   alive = true;
-  /** Until when the whole process stands still, in virtual microseconds. */
+  /** Until when the whole process is paused, in virtual microseconds. */
   pausedUntilUs = 0;
   /** How many files it holds open. */
   openFiles = 0;
@@ -16,13 +16,15 @@ export class Life {
     this.name = name;
   }
 
-  /** Pauses the process; a paused one continues no earlier. */
+  /** Pauses the process; an existing pause is never shortened. */
   pauseUntil(us: number): void {
     this.pausedUntilUs = Math.max(this.pausedUntilUs, us);
   }
 }
 
-/** A killed process leaves its files in the system's cache and its peers a closed connection; a power cut neither. */
+/**
+ * A killed process leaves its files in the page cache, and its peers see a closed connection. A power cut does neither.
+ */
 export type Death = "process" | "power";
 
 /** A promise that never settles, for ended processes. */

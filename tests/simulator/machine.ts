@@ -13,10 +13,10 @@ import { SimDatagrams } from "./network/sim_datagrams.ts";
 import { SimNetwork } from "./network/sim_network.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** What a disk holds when nothing fills it up. */
+/** The capacity of a disk when no fault fills it up. */
 export const DISK_BYTES = 2 ** 40;
 
-/** What a machine is built with. */
+/** The options of a machine. */
 export interface MachineOptions {
   readonly host: string;
   readonly scheduler: Scheduler;
@@ -67,7 +67,7 @@ export class Machine {
     return this.#life?.alive === true ? this.#life : null;
   }
 
-  /** Whether the disk has failed the process that runs, or is nearly full. */
+  /** Whether the running process has had a disk error, or the disk is nearly full. */
   get hasDiskTrouble(): boolean {
     return this.faults.errors > 0 || this.medium.capacityBytes < DISK_BYTES;
   }

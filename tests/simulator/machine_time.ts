@@ -10,13 +10,13 @@ export const BEGINNING_MS = 1_760_000_000_000;
 /** A turn of the loop takes some time, or code that yields until time has passed would wait for ever. */
 const YIELD_US = 20;
 
-/** What one of many things costs that a request walks over: high, so that work in slices is often interrupted. */
+/** The cost of each item that a request iterates over. It is high, so that work in slices is often interrupted. */
 const ITEM_US = 200;
 
 /** No simulation lasts so long. */
 const FOREVER_MS = 1e12;
 
-/** Where a machine's clocks stand against the world's. */
+/** The offsets of a machine's clocks from the world's time. */
 export interface ClockSettings {
   /** How much faster the machine's clocks are, in parts per million. */
   readonly driftPpm: number;
@@ -60,7 +60,7 @@ export class MachineClock implements Clock {
     this.#jumpedMs += byMs;
   }
 
-  /** How long the world takes until `delayMs` have passed on this machine: never too short. */
+  /** The world time that passes during `delayMs` on this machine; never too short. */
   worldUs(delayMs: number): number {
     const now = this.#scheduler.nowUs;
     const from = this.monotonicMs();
@@ -77,7 +77,7 @@ export class MachineClock implements Clock {
 
 /** The timers of one process. */
 export class MachineTimers implements Timers {
-  /** What was done since others last had their turn. */
+  /** The work done since the last yield. */
   #workedUs = 0;
   readonly #scheduler: Scheduler;
   readonly #clock: MachineClock;
@@ -103,7 +103,7 @@ export class MachineTimers implements Timers {
     return new Promise((resolve) => void this.#scheduler.after(afterUs, "yield", this.#life, resolve));
   }
 
-  /** The clock stands still within a turn, so what work costs passes before the next one. */
+  /** The clock stands still within a turn, so the cost of the work is added before the next turn. */
   work(things: number): number {
     this.#workedUs += things * ITEM_US;
     return things * ITEM_US / 1000;

@@ -44,7 +44,7 @@ class Event implements ScheduledEvent {
 
 export class Scheduler {
   readonly transcript: Transcript;
-  /** Called with what an event throws. */
+  /** Called with any error that an event throws. */
   onError: (error: unknown, life: Life | null) => void = (error) => {
     throw error;
   };
@@ -69,8 +69,8 @@ export class Scheduler {
   }
 
   /**
-   * Runs `task` after `delayUs` microseconds, an integer; never during this call. An event of a life is dropped when
-   * that has ended, and delayed while it is paused.
+   * Runs `task` after `delayUs` microseconds, an integer; never during this call. The event of a process is dropped
+   * when the process has ended, and delayed while it is paused.
    */
   after(delayUs: number, kind: string, life: Life | null, task: () => void): ScheduledEvent {
     assert(

@@ -47,7 +47,7 @@ export class SimLogger implements Logger {
   #say(level: string, message: string, fields: LogFields | undefined): void {
     if (!this.#life.alive) return;
     const { scheduler } = this.#world;
-    // Stacks differ between engines, and only text is made of fields.
+    // Stacks differ between engines, and fields are used only for the text.
     const text = scheduler.transcript.keepsText ? textOf({ ...this.#fields, ...fields }) : "";
     scheduler.transcript.add(scheduler.nowUs, this.#life.name, level, message);
     if (text !== "") scheduler.transcript.detail(text);

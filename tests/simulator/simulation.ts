@@ -41,9 +41,9 @@ export interface RunOptions {
   readonly nodes?: number;
   /** The possible faults; each run picks some of these. */
   readonly kinds?: readonly FaultKind[];
-  /** The exact faults, instead of a choice. */
+  /** The exact faults, instead of a random choice. */
   readonly exactly?: readonly FaultKind[];
-  /** Whether the cluster has an object store in any case; some have one unless set. */
+  /** Forces the cluster to have an object store; unless set, only some clusters have one. */
   readonly tiered?: boolean;
   /** The clients that use the cluster; all kinds unless set. */
   readonly clients?: ClientChoice;
@@ -54,7 +54,7 @@ export interface RunOptions {
 /** How it went. */
 export interface RunResult {
   readonly seed: number;
-  /** What the cluster was made of. */
+  /** A description of the cluster's structure. */
   readonly shape: string;
   readonly kinds: readonly FaultKind[];
   readonly finding: Finding | null;
@@ -163,7 +163,7 @@ class Run {
     if (!done) this.#world.findings.report(`without faults ${what}`, detail());
   }
 
-  /** The same condition, checked less often than after each event. */
+  /** Wraps a condition so that it is checked less often than after each event. */
   #nowAndThen(isDone: () => boolean): () => boolean {
     let nextUs = 0;
     let done = false;
@@ -217,7 +217,7 @@ class Run {
   }
 
   async #recover(): Promise<void> {
-    // A process that stood still has put off what should have happened meanwhile.
+    // A paused process has postponed the work that was due during the pause.
     const pauses = this.#world.machines.map(({ life }) => life?.pausedUntilUs ?? 0);
     await this.#world.runFor(Math.max(0, ...pauses.map((untilUs) => untilUs - this.#world.scheduler.nowUs)));
     await this.#await("a node can be removed", this.#hasLeft);
@@ -241,7 +241,7 @@ class Run {
     node.crash(this.cluster.damage.isEmpty ? how : "process");
     this.#workload.onShorthanded();
     await this.#awaitClients("clients get on without a node");
-    // One that leaves the cluster may have been started because it was given a replica.
+    // A node that leaves the cluster may have been started because it was given a replica.
     if (node.state === "down") node.start();
     await this.#awaitStart();
     await this.#awaitSync();

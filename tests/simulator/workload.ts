@@ -29,7 +29,7 @@ import type { World } from "./world.ts";
 
 const MAX_ATTEMPTS = 20;
 const CLIENT_HOSTS = ["10.0.1.1", "10.0.1.2"];
-/** How long after the last fault nodes may still answer with old data, in virtual microseconds. */
+/** How long after the last fault nodes may still respond with stale data, in virtual microseconds. */
 const SETTLING_US = 15e6;
 
 /**
@@ -70,16 +70,16 @@ export class Workload {
       context.pace = prng.pick([1, 2, 6]);
     }
     context.reusesNames = isAlone || !kinds.some((kind) => latecomers.has(kind));
-    // A move would remove a replica whose copy another one needs without knowing it yet.
+    // A move could remove a replica whose copy is needed by another replica that does not know of its damage yet.
     context.movesReplicas = !kinds.some((kind) => damageKinds.includes(kind));
     context.topics.mayComeBack = !context.reusesNames;
     this.#platforms = CLIENT_HOSTS.map((each) => world.addMachine(each).boot().platform);
     this.#admin = new Admin(this.clientOptions("admin"));
   }
 
-  /** What a new client is made with. */
+  /** The options of a new client. */
   clientOptions(name: string): ClientOptions {
-    // In turn, so that the members of a group do not all stand still at the same time.
+    // Round-robin, so that the members of a group are not all paused at the same time.
     const platform = this.#platforms[this.#clientCount++ % this.#platforms.length]!;
     return { name, context: this.context, platform, prng: this.#prng.fork() };
   }
@@ -92,7 +92,7 @@ export class Workload {
     for (const name of ["durable", "plain"]) {
       const isCompacted = compacts && name === "plain";
       const dropsTombstones = isCompacted && this.#prng.chance(0.5);
-      // One that has followers may expire while they are gone.
+      // In a topic with followers, records may expire while the followers are gone.
       const expires = name === "plain" && !compacts && plan.nodes.length > 1 && this.#prng.chance(0.5);
       const isTiered = this.context.drawTiered(this.#prng, isCompacted);
       const kind = { expires, compacts: isCompacted, dropsTombstones, isTiered, flushes: name === "durable" };
@@ -105,7 +105,7 @@ export class Workload {
     if (transacts) await this.#createTransactional();
   }
 
-  /** Creates a topic that is replicated as the cluster's own. */
+  /** Creates a topic with the same replication as the cluster's own topics. */
   async #createTopic(
     name: string,
     options: TopicKind & { readonly flushes: boolean },
@@ -157,7 +157,7 @@ export class Workload {
     }
   }
 
-  /** Holds what was written in transactions against all that is known of them. */
+  /** Checks the records written in transactions against all known facts about those transactions. */
   async checkTransactions(): Promise<void> {
     if (this.#transactional === null) return;
     await checkTransactions(this.clientOptions("txn-checker"), this.#transactional);
@@ -197,7 +197,7 @@ export class Workload {
     if (plan.hasLogins) this.#clients.push(new Outsider(this.clientOptions("outsider")));
   }
 
-  /** Takes a node out of the cluster; whether that is done, or was given up. */
+  /** Removes a node from the cluster. The returned function tells whether the removal is done or was given up. */
   takeOut(node: SimNode): () => boolean {
     let isDone = false;
     const leaving = new Leaving(this.clientOptions("leaving"), node);
@@ -210,7 +210,7 @@ export class Workload {
     this.context.isOver = true;
   }
 
-  /** All that the faults have left behind is mended. */
+  /** All damage from the faults is repaired. */
   onHealed(): void {
     const { nowUs } = this.#world.scheduler;
     const { topics, cluster } = this.context;
@@ -219,7 +219,7 @@ export class Workload {
     if (cluster.plan.nodes.length > 1) topics.inTouchUs = nowUs + SETTLING_US;
   }
 
-  /** A node is gone for a while: everybody must get on without it, if not at once. */
+  /** A node is gone for a while: all clients must make progress without it, though perhaps not at once. */
   onShorthanded(): void {
     this.context.healedUs = Infinity;
     this.context.topics.inTouchUs = Infinity;

@@ -23,9 +23,9 @@ export class World {
   /** Random numbers for the construction of the world; each part has its own. */
   readonly prng: Prng;
   readonly machines: Machine[] = [];
-  /** What nodes ask controllers over the network. */
+  /** Observes the network requests of nodes to controllers. */
   readonly wiretap = new Wiretap();
-  /** How often a machine has lost its power: what was acknowledged before and not promised to last may be gone. */
+  /** How often a machine has lost its power: data acknowledged earlier without a durability guarantee may be gone. */
   powerCuts = 0;
   /** How often a node's process has ended, whatever the way. */
   ends = 0;
@@ -83,7 +83,7 @@ export class World {
     this.findings.report("an error is caught", `${where}: ${stack}`);
   }
 
-  /** Lets a task of the simulation itself run by the side; that it fails is a finding. */
+  /** Runs a task of the simulation itself in the background; its failure is a finding. */
   spawn(name: string, task: () => Promise<void>): void {
     task().catch((error) => this.onUncaught(error, name));
   }

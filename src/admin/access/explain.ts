@@ -69,7 +69,7 @@ function* decisionSteps(
   const byText = new Map(resources.map((one) => [resourceText(one), one]));
   for (const text of [...byText.keys()].sort()) {
     const { resourceType, resourceName, patternType } = byText.get(text)!;
-    // A prefix stands for the names without an ACL of their own.
+    // A prefix represents the names that have no ACL of their own.
     const acls = index.about(
       resourceType,
       patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,

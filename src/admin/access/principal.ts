@@ -1,4 +1,7 @@
-/** Users as people write them, and as Kafka's principals: the type, always "User" in just these letters, and the name. */
+/**
+ * Converts between users as people write them and Kafka's principals: the type, always spelled exactly "User", and the
+ * name.
+ */
 
 const TYPE = "User:";
 
@@ -13,8 +16,8 @@ export function withoutType(principal: string): string {
 }
 
 /**
- * What rules may call a user: the principal, or the name alone. Kafka's tools can store the latter, which no login
- * ever has; filters that find both can clean them up.
+ * The names that ACLs may use for a user: the principal, or the bare name. Kafka's tools can store a bare name, which
+ * never matches a login; filters that find both forms can remove such ACLs.
  */
 export function storedNames(user: string): string[] {
   const principal = withType(user);

@@ -5,7 +5,7 @@ import type { Acl } from "../../security/acl/acl.ts";
 import { CLUSTER_NAME, PatternType, ResourceType, WILDCARD } from "../../security/acl/names.ts";
 import { storedNames, withoutType, withType } from "./principal.ts";
 
-/** A resource, or all that begin alike. */
+/** One resource, or all resources with a prefix. */
 export interface ResourceWord {
   readonly resourceType: number;
   /** Null for every name. */
@@ -24,7 +24,7 @@ const types: Readonly<Record<string, number>> = {
   user: ResourceType.USER,
 };
 
-/** `topic:orders`, `topic:orders-*` for all that begin so, `topic:*` for all, `cluster`, or `any`. */
+/** `topic:orders`, `topic:orders-*` for all topics with this prefix, `topic:*` for all topics, `cluster`, or `any`. */
 export function parseResource(text: string): ResourceWord {
   if (text === "any") {
     return { resourceType: ResourceType.ANY, resourceName: null, patternType: PatternType.ANY };
@@ -45,7 +45,7 @@ export function parseResource(text: string): ResourceWord {
   if (isCluster) return { resourceType, resourceName: CLUSTER_NAME, patternType: PatternType.LITERAL };
   if (name === WILDCARD) return { resourceType, resourceName: name, patternType: PatternType.LITERAL };
   const { resourceName, patternType } = parsePattern(name);
-  // Kafka calls a user by the principal here.
+  // Kafka names a user resource by its principal.
   if (resourceType === ResourceType.USER) {
     return { resourceType, resourceName: withType(resourceName), patternType };
   }

@@ -23,7 +23,10 @@ const credentials = {
   ),
 };
 
-/** Throws {@link OperationError} unless the user is new, or exists. Commands check it before they ask for a password. */
+/**
+ * Throws {@link OperationError} unless the user is new or exists, as expected. Commands check this before they prompt
+ * for a password.
+ */
 export async function expectUser(
   cluster: Cluster,
   name: string,

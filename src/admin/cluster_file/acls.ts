@@ -70,7 +70,7 @@ function stepsOf(
   }));
 }
 
-/** Whether a rule gives this ACL again. Kafka stores some that never match, such as those for host names. */
+/** Whether a rule can reproduce this ACL. Kafka stores some ACLs that never match, such as those for host names. */
 function isExportable(acl: Acl): boolean {
   const { user, operation, resource, permission, host, principal } = ruleOf(acl);
   try {

@@ -19,7 +19,10 @@ import type { Planner, Step, Target } from "./section.ts";
 import { topicsSection } from "./topics.ts";
 import { usersSection } from "./users.ts";
 
-/** In the order of their changes. ACLs and users are last, because they may lock out the one who applies the file. */
+/**
+ * The sections in the order in which they are applied. ACLs and users are last, because they may lock out the user who
+ * applies the file.
+ */
 const sections = {
   configs: configsSection,
   topics: topicsSection,

@@ -31,7 +31,7 @@ const SOURCES: Readonly<Record<number, ConfigEntry["source"]>> = {
   [ResourceType.GROUP]: "group",
   [ResourceType.BROKER]: "cluster",
 };
-/** The controller sets it for all brokers and refuses to remove it (KIP-966). */
+/** The controller sets this config for all brokers and refuses to remove it (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
 
 /** The configs that are set on a topic or a group, or for all brokers. */
@@ -108,7 +108,7 @@ export class WantedConfigs {
         (now.value === null ? !value.overwrites(options) : now.value === value.need());
       return stays ? null : { name, value: value.need(), detail: `${name}: new secret` };
     }
-    // An older broker may have a value that the table refuses.
+    // An older broker may have a value that the config table rejects.
     if (value === now?.value) return null;
     const definition = definitionIn(this.#table, baseName(name));
     const plain = definition === undefined ? value : field!.parsed(() => plainValue(name, definition, value));

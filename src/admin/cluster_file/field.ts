@@ -28,7 +28,7 @@ interface Source {
 
 /** How many maps may be merged into each other with `<<`. */
 const MAX_MERGES = 16;
-/** The errors that are refusals of the cluster or of its registry. */
+/** The errors with which the cluster or its schema registry rejects a request. */
 const REFUSALS = ["BrokerError", "OperationError", "RegistryError", "CommandError"];
 
 /** A value in the file. Errors about its shape never quote it, because it may be a password. */
@@ -53,7 +53,7 @@ export class Field {
     const lines = new LineCounter();
     // A carriage return alone ends a line, and the YAML parser does not know that.
     const text = typeof content === "string" ? content.replace(/\r\n?/g, "\n") : JSON.stringify(content);
-    // The parser's own check of the keys compares each with all others.
+    // The parser's own check for duplicate keys compares each key with all others.
     const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
     const source = { name, aliases: aliasesOf(document), lines: typeof content === "string" ? lines : null };
     const [problem] = [...document.errors, ...document.warnings];
@@ -88,12 +88,12 @@ export class Field {
     return new UsageError(`${this.place}: ${reason}`);
   }
 
-  /** The error for a value that this cluster cannot get. */
+  /** The error for a value that cannot be applied to this cluster. */
   impossible(reason: string): OperationError {
     return new OperationError("conflict", `${this.place}: ${reason}`);
   }
 
-  /** The result of `parse`, whose errors get this place. */
+  /** The result of `parse`; its errors get the location of this field. */
   parsed<T>(parse: () => T): T {
     try {
       return parse();
@@ -104,7 +104,7 @@ export class Field {
     }
   }
 
-  /** The result of a request, whose refusal gets this place and becomes the `cause`. */
+  /** The result of a request. A rejection gets the location of this field and becomes the `cause`. */
   async requested<T>(request: Promise<T>): Promise<T> {
     try {
       return await request;
@@ -120,7 +120,7 @@ export class Field {
     return this.#node.source ?? String(this.#node.value);
   }
 
-  /** A single value by the schema of an operation's input. */
+  /** Reads a single value with the schema of an operation's input. */
   read<T>(schema: Schema<T>): T {
     const text = this.text();
     return this.parsed(() => schema.parse!(text));

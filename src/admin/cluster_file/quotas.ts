@@ -12,7 +12,7 @@ const PARTS = ["user", "clientId", "ip"] as const;
 type Entity = Partial<Record<(typeof PARTS)[number], string>>;
 type Limits = Readonly<Record<string, number>>;
 
-/** The parts that are given, in one order. */
+/** The given parts of the entity, in a fixed order. */
 function entityOf(nameOf: (part: (typeof PARTS)[number]) => string | null | undefined): Entity {
   return Object.fromEntries(
     PARTS.map((part) => [part, nameOf(part) ?? null]).filter(([, name]) => name !== null),

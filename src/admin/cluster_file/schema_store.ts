@@ -12,7 +12,7 @@ import { RegistryState } from "../../registry/state.ts";
 
 export type NewVersion = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;
 
-/** The subject null stands for the whole registry. */
+/** A null subject means the whole registry. */
 export interface SchemaStore {
   readonly parser: ParsedSchemas;
   /** The versions of all subjects that are not deleted. */
@@ -22,7 +22,7 @@ export interface SchemaStore {
   /** Null removes the settings of a subject, so that those of the registry apply. */
   setLevel(subject: string | null, level: string | null): Promise<unknown>;
   register(version: NewVersion): Promise<unknown>;
-  /** Deletes a subject softly, so that its records stay readable. */
+  /** Soft-deletes a subject, so that its records stay readable. */
   remove(subject: string): Promise<unknown>;
 }
 

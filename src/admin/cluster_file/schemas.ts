@@ -20,7 +20,7 @@ import { type NewVersion, type SchemaStore, trialRegistry } from "./schema_store
 import { fileText, type Sources } from "./secrets.ts";
 import { type Change, forEach, type Section, type Step, step, type Target } from "./section.ts";
 
-/** The name in a file for the whole registry. */
+/** The name that means the whole registry in a cluster file. */
 const ALL = "*";
 /** The version of a reference that means the latest one. */
 const LATEST = -1;
@@ -122,7 +122,7 @@ class SchemaPlan {
     this.#add({ action: "change", name, details: [detail] }, (store) => store.setLevel(subject, level));
   }
 
-  /** Registers the versions of a subject in their order, each after those that it refers to. */
+  /** Registers the versions of a subject in order, each after the versions that it references. */
   async register(subject: string, upTo = LATEST): Promise<void> {
     const { state, store } = this.#trial;
     const waiting = this.#waiting.get(subject) ?? [];
@@ -133,7 +133,8 @@ class SchemaPlan {
       }
       const count = state.versions(subject).length;
       const level = state.config(subject)?.compatibilityLevel ?? null;
-      // The versions of a new subject are its history, which may be from a time with another level.
+      // The versions of a new subject are its history, which may have been registered under another compatibility
+      // level.
       const isHistory = count > 0 && !this.#existing.has(subject);
       const run = async (store: SchemaStore) => {
         if (!isHistory) return await store.register(version);
@@ -147,7 +148,7 @@ class SchemaPlan {
     }
   }
 
-  /** Deletes subjects, each after those that refer to it. */
+  /** Deletes subjects, each after the subjects that reference it. */
   async remove(subjects: ReadonlySet<string>): Promise<void> {
     const { state, store } = this.#trial;
     const left = new Set(subjects);

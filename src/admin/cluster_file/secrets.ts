@@ -50,7 +50,10 @@ export class Secret {
     throw this.#field.invalid(`the environment variable ${this.#variable} is not set`);
   }
 
-  /** Whether to overwrite an existing secret that cannot be compared. Otherwise the user hears that it stays. */
+  /**
+   * Whether to overwrite an existing secret that cannot be compared. Otherwise a note tells the user that the secret is
+   * unchanged.
+   */
   overwrites({ resetSecrets, note }: PlanOptions): boolean {
     if (resetSecrets) return true;
     const reason = this.value === null

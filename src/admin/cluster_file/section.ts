@@ -29,7 +29,7 @@ export interface Target {
 }
 
 export interface PlanOptions extends Target {
-  /** Whether to delete what the sections of the file do not name. */
+  /** Whether to delete resources that the sections of the file do not list. */
   readonly prune: boolean;
   /** Whether to set the secrets that cannot be compared. */
   readonly resetSecrets: boolean;
@@ -52,7 +52,7 @@ export function step(change: Change, run: Step["run"]): Step {
   return { changes: [change], run };
 }
 
-/** How many requests are sent without waiting for their responses. */
+/** The maximum number of requests in flight. */
 const AT_ONCE = 100;
 
 /** The results of a request for each item, in their order. */

@@ -31,7 +31,7 @@ function isUsersTopic({ name, isInternal }: TopicMetadata): boolean {
   return !isInternal && !name.startsWith("__") && name !== "_schemas";
 }
 
-/** The lowest, because a partition has more replicas while it moves. */
+/** Uses the lowest replica count, because a partition has more replicas while it moves. */
 function replicationFactorOf({ partitions }: TopicMetadata): number {
   return partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
 }

@@ -1,4 +1,4 @@
-/** The section `users` of a cluster file: those who log in with a password (SCRAM). */
+/** The section `users` of a cluster file: users who log in with a password (SCRAM). */
 
 import { listUsers, setPassword, type UserSummary } from "../../client/admin/access/users.ts";
 import { Cluster } from "../../client/cluster.ts";

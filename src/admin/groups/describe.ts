@@ -10,7 +10,7 @@ import { groupId, partitionIndex } from "../fields.ts";
 import { operation } from "../operation.ts";
 import { integer, list, long, named, nullable, optional, string, struct } from "../schema.ts";
 
-/** Partitions of a topic that a member has. */
+/** The partitions of a topic that are assigned to a member. */
 export const assignedPartitions = named(
   "AssignedPartitions",
   struct({ topic: string(), partitions: list(partitionIndex) }),

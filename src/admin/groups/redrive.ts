@@ -85,7 +85,7 @@ export const redriveGroup = operation({
 
 type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
 
-/** The place of a record that was given up, and what its letter has of it. */
+/** The position of a record that was given up, and the parts of the record that its dead letter contains. */
 interface Letter extends TopicPartition {
   readonly offset: number;
   readonly copy: Content;
@@ -105,7 +105,7 @@ class Redrive {
   gone = 0;
   readonly #cluster: Cluster;
   readonly #options: RedriveOptions;
-  /** The records that had a letter: after a change of leader, one may have two. */
+  /** The records whose dead letter was already seen: after a leader change, a record may have two. */
   readonly #seen = new Set<string>();
   /** The last fetch from an original topic, by offset. */
   #originals = { key: "", records: new Map<number, Content>() };
@@ -115,7 +115,7 @@ class Redrive {
     this.#options = options;
   }
 
-  /** Takes the letters of one partition until `end` or the limit. Returns the first offset that it has not read. */
+  /** Processes the dead letters of one partition until `end` or the limit. Returns the first unread offset. */
   async run({ topic, partition }: TopicPartition, begin: number, end: number): Promise<number> {
     const { group, limit, producer, progress } = this.#options;
     let next = begin;
@@ -170,7 +170,10 @@ class Redrive {
     }
   }
 
-  /** Only whole letters have the record's headers, and Kafka's default letters have nothing of it. */
+  /**
+   * Only complete dead letters contain the record's headers. Kafka's default dead letters contain nothing of the
+   * record.
+   */
   async #contentOf(letter: Letter): Promise<Content | null> {
     const { copy } = letter;
     if (copy.headers.length > 0) return copy;
@@ -203,7 +206,10 @@ class Redrive {
   }
 }
 
-/** Null for other records, and for the letters of other groups. A record's own headers come before the letter's. */
+/**
+ * Null for other records, and for the dead letters of other groups. A record's own headers come before those of the
+ * dead letter.
+ */
 function letterOf(record: FetchedRecord, group: string): Letter | null {
   const { headers } = record;
   const text = (name: string) => {

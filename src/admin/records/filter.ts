@@ -23,7 +23,7 @@ import {
 jsep.plugins.register(arrow, regex);
 
 const MAX_LENGTH = 2_000;
-/** The most instructions of a regular expression, and the cost of each for one character. */
+/** The maximum number of instructions in a regular expression, and the cost of each instruction per character. */
 const MAX_PATTERN_SIZE = 1_000;
 const PATTERN_COST = 4;
 /** The cost of one element of an array, for each character of the filter. */
@@ -91,7 +91,7 @@ function exactKeyOf(node: Node): string | null {
   return isKey ? literal["value"] as string : null;
 }
 
-/** jsep knows few escapes, and drops the backslash of the others. */
+/** jsep supports few escape sequences, and drops the backslash of the others. */
 function textOfLiteral(raw: string): string {
   const simple: Readonly<Record<string, string>> = {
     n: "\n",

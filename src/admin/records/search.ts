@@ -1,6 +1,6 @@
 /**
- * Searches a topic. The ranges of a search are fixed at its start. One step reads a bounded part of them and leaves the
- * rest for the next, so a search through a large topic blocks nobody and misses nothing.
+ * Searches a topic. The ranges of a search are fixed at its start. One step reads a bounded part of the ranges and
+ * leaves the rest for the next step, so a search through a large topic blocks nobody and misses nothing.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -23,7 +23,7 @@ const MAX_STEP_BYTES = 33_554_432;
 const MAX_STEP_MS = 2_000;
 /** A backward search reads windows of offsets, each from its start. They grow while they are smaller than this. */
 const WINDOW_BYTES = 1_048_576;
-/** How long a broker may wait after it has sent nothing for an existing offset, in milliseconds. */
+/** How long a broker may wait after it has returned no records for an existing offset, in milliseconds. */
 const RETRY_WAIT_MS = 500;
 
 /** The offsets of a partition that are still to be read: from `next` to before `end`. */
@@ -41,12 +41,12 @@ export interface SearchOptions {
   readonly filter: Filter;
   readonly order: (typeof SEARCH_ORDERS)[number];
   readonly isolation: Isolation;
-  /** The most matches, and the most records to read, in one step. */
+  /** The maximum number of matches, and of records to read, in one step. */
   readonly limit: number;
   readonly scan: number;
   /** Decodes records, and calls `visit` for each while it returns true. */
   forEach(fetched: FetchedRecords, visit: (record: ReadableRecord) => boolean): Promise<void>;
-  /** Takes a match, which is valid during the call. */
+  /** Receives a match, which is valid only during the call. */
   onMatch(record: ReadableRecord, partition: number): void;
   /** Whether the caller has no room for further matches. */
   isFull(): boolean;
@@ -92,11 +92,11 @@ export class SearchStep {
     this.#deadlineMs = cluster.options.clock.monotonicMs() + MAX_STEP_MS;
   }
 
-  /** Reads and shortens the ranges. Returns the open ones, in the order for the next step. */
+  /** Reads and shortens the ranges. Returns the unfinished ranges, in the order for the next step. */
   async run(ranges: readonly ScanRange[]): Promise<ScanRange[]> {
     const { topic, order, limit, filter: { exactKey } } = this.#options;
     const queue = ranges.filter(isOpen);
-    // Clients may use another hash than Kafka's, so the other partitions follow.
+    // Clients may use a different hash than Kafka's, so the other partitions are searched afterwards.
     const home = exactKey === null
       ? -1
       : partitionOfKey(encodeUtf8(exactKey), (await this.#cluster.topic(topic)).partitions.length);
@@ -189,7 +189,7 @@ export class SearchStep {
         });
     let fetched = await fetch(0);
     if (fetched === null || fetched.isEmpty) {
-      // An empty response is not the end: quotas and remote storage cause them, too.
+      // An empty response does not mean the end: quotas and remote storage also cause empty responses.
       const [bounds] = await startingPoints(this.#cluster, [place], { at: "start" }, isolation);
       if (range.next < bounds!.startOffset || range.next >= bounds!.endOffset) {
         range.next = range.next < bounds!.startOffset ? Math.min(bounds!.startOffset, range.end) : range.end;

@@ -101,7 +101,7 @@ export const cloneTopic = operation({
     caller.demand(TopicRight.CREATE, to);
     const { partitions, replicationFactor } = countsOf(await freshTopic(cluster, topic));
     const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
-      // The lists of throttled replicas belong to running moves of the original.
+      // The lists of throttled replicas belong to running moves of the original topic.
       .filter(({ source, name }) => source === "topic" && !name.endsWith(".throttled.replicas"));
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
     return await createTopic.run(cluster, { topic: to, partitions, replicationFactor, configs });

@@ -26,7 +26,7 @@ export interface ControllerChannelOptions extends ClientConnectionOptions {
 
 const FIRST_BACKOFF_MS = 5;
 const MAX_BACKOFF_MS = 160;
-/** The timeout for connecting to a controller and its ApiVersions. */
+/** The timeout for connecting to a controller, including the ApiVersions request. */
 const CONNECT_TIMEOUT_MS = 3_000;
 
 /** A connection that is being opened or is open. */
@@ -63,8 +63,8 @@ export class ControllerChannel {
   }
 
   /**
-   * Sends `request` and resolves with the response of an active controller. Rejects with `NetworkError` when none
-   * answered within `timeoutMs`.
+   * Sends `request` and resolves with the response of an active controller. Rejects with `NetworkError` when no
+   * controller responds within `timeoutMs`.
    */
   send<A extends Api>(
     api: A,
@@ -132,7 +132,7 @@ export class ControllerChannel {
     for (const wake of [...this.#pauses]) wake();
   }
 
-  /** The active controller has changed: callers that wait for the old one ask the new one. */
+  /** The active controller has changed: callers that wait for the old controller retry with the new one. */
   #onChange(): void {
     if (this.#closed) return;
     const address = this.#options.controllerAddress();

@@ -25,7 +25,7 @@ export interface Forwarded<A extends Api> {
   readonly context: RequestContext;
 }
 
-/** Resolves with the controller's answer. Rejects with `NetworkError` when none came in time. */
+/** Resolves with the controller's response. Rejects with `NetworkError` on timeout. */
 export function forwardToController<A extends Api>(
   { channel, access }: BrokerContext,
   api: A,

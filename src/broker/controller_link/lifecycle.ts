@@ -23,7 +23,10 @@ export interface LifecycleOptions
     Pick<Platform, "clock" | "timers"> {
   readonly clusterId: string;
   readonly logDirs: readonly Uuid[];
-  /** Whether the broker may register although its id was removed from the cluster: it is new, or was told to join. */
+  /**
+   * Whether the broker may register although its id was removed from the cluster: the broker is new, or was instructed
+   * to join.
+   */
   readonly joins?: boolean;
   /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
   readonly previousEpoch: number;
@@ -88,7 +91,7 @@ export class BrokerLifecycle {
   #toldCordoned = "";
   /** The nearly full directories in the last heartbeat. */
   #toldFull = "";
-  /** The send time of the last heartbeat that was answered as unfenced, on the monotonic clock. */
+  /** The send time of the last heartbeat whose response said "unfenced", on the monotonic clock. */
   #unfencedMs = -Infinity;
   /** Whether an operator removed this node from the cluster while it was running. */
   #isKeptOut = false;
@@ -107,7 +110,7 @@ export class BrokerLifecycle {
     this.#endpoints = options.endpoints;
   }
 
-  /** The broker's epoch, given by its registration; -1 before. */
+  /** The broker's epoch, assigned at registration; -1 before that. */
   get epoch(): number {
     return this.#epoch;
   }
@@ -261,7 +264,7 @@ export class BrokerLifecycle {
     const { channel, nodeId, metadata, heartbeatIntervalMs } = this.#options;
     const isFarewell = this.#stopping;
     const { offline, cordoned, full, slow } = this.#options.directories();
-    // Without a working directory it cannot lead, so its metadata do not matter.
+    // A broker without a working directory cannot lead, so its metadata does not matter.
     const isUseless = offline.length > 0 && offline.length === this.#options.logDirs.length;
     this.#toldCordoned = cordoned.join();
     this.#toldFull = full.join();

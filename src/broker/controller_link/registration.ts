@@ -22,7 +22,10 @@ export interface RegisteredAs {
   readonly logDirs: readonly Uuid[];
   /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
   readonly previousBrokerEpoch: number;
-  /** Whether the broker may register although its id was removed from the cluster: it is new, or was told to join. */
+  /**
+   * Whether the broker may register although its id was removed from the cluster: the broker is new, or was instructed
+   * to join.
+   */
   readonly joins: boolean;
 }
 

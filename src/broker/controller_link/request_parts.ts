@@ -1,6 +1,6 @@
 /**
- * Splits large requests to the controller: each part is one batch of the metadata log, which every node applies in
- * one turn. Related items stay in one part; the answers are combined again.
+ * Splits large requests to the controller: each part is one batch of the metadata log, which every node applies in one
+ * event loop turn. Related items stay in one part; the responses are merged again.
  */
 
 import { collisionKey } from "../../core/topic_names.ts";
@@ -24,7 +24,7 @@ const MAX_PARTITIONS = 10_000;
 export interface Cutting {
   /** The partitions of a topic when the request does not specify them. */
   readonly defaultPartitions: number;
-  /** The name of a topic that is named by its id. */
+  /** The name of a topic that is given by its id. */
   readonly nameOf: (topicId: string) => string | undefined;
 }
 

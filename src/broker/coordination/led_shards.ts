@@ -1,6 +1,6 @@
 /**
- * The shards of a coordinator on this broker: one for each partition of its internal topic that is led here, and the
- * way from a name to its partition, which all brokers and Kafka itself agree on.
+ * The shards of a coordinator on this broker: one for each partition of its internal topic that this broker leads. Also
+ * maps a name to its partition, in the same way as all other brokers and Kafka itself.
  */
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
@@ -12,7 +12,9 @@ import type { BrokerContext } from "../context.ts";
 import type { TopicToCreate } from "../auto_topics.ts";
 import type { Partition } from "../replica/partition.ts";
 
-/** The absolute value of Java's String.hashCode, by which Kafka assigns names to partitions; 0 for the least int32. */
+/**
+ * Kafka assigns names to partitions by the absolute value of Java's String.hashCode, which is 0 for the smallest int32.
+ */
 export function partitionForName(name: string, partitionCount: number): number {
   const hash = javaHash(name);
   return hash === -0x80000000 ? 0 : Math.abs(hash) % partitionCount;
@@ -52,14 +54,14 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     return this.#shards.values();
   }
 
-  /** Takes up shards that are led here from now on and gives up the others. Called after the replicas are updated. */
+  /** Loads the shards that this broker now leads and unloads the others. Called after the replicas are updated. */
   onMetadata(change: MetadataChange): void {
     for (const topic of change.topics.values()) {
       if (topic.name === this.topic) { for (const index of topic.partitions) this.#refresh(index); }
     }
   }
 
-  /** A partition took its role later than the metadata said. */
+  /** Called when a partition takes its role later than the metadata assigned it. */
   onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);
   }
@@ -95,7 +97,7 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     return this.#shards.get(index);
   }
 
-  /** Whether a shard that belongs here is missing, because its log is still to be checked. */
+  /** Whether a shard of this broker is missing, because its log has not been checked yet. */
   get isIncomplete(): boolean {
     const { metadata, replicas } = this.#parts;
     const { partitions = [] } = metadata.topic(this.topic) ?? {};

@@ -9,9 +9,9 @@ import { BatchCursor } from "../../records/batch.ts";
 import { RecordCursor } from "../../records/record.ts";
 
 /**
- * Calls `visit` for all batches of a log, with transaction markers. Throws when the log cannot be read. It reads
- * beyond the high watermark, which a new leader may not know yet: everything in its log will be committed, or it will
- * not lead for long.
+ * Calls `visit` for all batches of a log, including transaction markers. Throws when the log cannot be read. Reads
+ * beyond the high watermark, which a new leader may not know yet: either its whole log will be committed, or it will
+ * soon lose leadership.
  */
 export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => void): Steps<void> {
   const endOffset = log.logEndOffset;
@@ -33,8 +33,8 @@ export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => voi
 }
 
 /**
- * Shows `visit` the records of a batch that have a key; returns how many records it has. A record that `visit` cannot
- * read is skipped, so that the others are not lost.
+ * Calls `visit` for each record of a batch that has a key; returns the number of records in the batch. A record that
+ * `visit` cannot read is skipped, so that the others are not lost.
  */
 export function visitRecords(
   batch: BatchCursor,

@@ -14,15 +14,15 @@ import type { Partition } from "../replica/partition.ts";
 import { replayLog } from "./log_replay.ts";
 import { type KeyValue, type RunnerParts, ShardWriter } from "./shard_writer.ts";
 
-/** A request to the shard; its token is the runner's business. */
+/** A request to the shard without its token, which the runner adds. */
 export type WithoutToken<Request> = Request extends unknown ? Omit<Request, "token"> : never;
 
-/** How long after a failure the log is read again. */
+/** The delay before the log is read again after a failure. */
 const LOAD_RETRY_MS = 5_000;
-/** The delay after an error before the shard continues with what is due. */
+/** The delay after an error before the shard continues with work that is due. */
 const AFTER_ERROR_MS = 100;
 
-/** `Event` is everything that happens to the shard, with the requests among it. */
+/** `Event` covers all inputs of the shard, including requests. */
 export abstract class ShardRunner<Event, Request extends { readonly token: number }, Record, Response> {
   readonly #parts: RunnerParts;
   readonly #replies = new Map<number, (response: Response) => void>();
@@ -46,7 +46,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     });
   }
 
-  /** Lets an event happen to the shard. */
+  /** Applies an event to the shard. */
   protected abstract stepShard(
     event: Event | ShardNotice | Request,
     now: Moment,
@@ -57,16 +57,16 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
 
   protected abstract encode(record: Record): KeyValue;
 
-  /** The group or the transactional id that something is about, for the log; undefined when it is about many. */
+  /** The group or transactional id that the argument refers to, for logging; undefined when it refers to several. */
   protected abstract ownerOf(what: Record | Event): string | undefined;
 
-  /** The answer to a request that fails as a whole. */
+  /** The response to a request that fails as a whole. */
   protected abstract refuse(request: Request, errorCode: number): Response;
 
   /** The number of loaded items, for the log: "groups: 3". */
   protected abstract describe(): { readonly [what: string]: number };
 
-  /** The log has taken these; they are not replicated yet. */
+  /** Called when these appends are in the log; they are not replicated yet. */
   protected onWritten(_appends: readonly ShardAppend<Record>[]): void {}
 
   get partition(): Partition {
@@ -77,7 +77,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     return this.#loaded && !this.#unloaded;
   }
 
-  /** Replays the partition's log; requests are answered COORDINATOR_LOAD_IN_PROGRESS until that is done. */
+  /** Replays the partition's log; requests get COORDINATOR_LOAD_IN_PROGRESS until the replay is done. */
   async load(): Promise<void> {
     const { partition, clock, logger } = this.#parts;
     const startMs = clock.monotonicMs();
@@ -108,7 +108,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         });
       }
     } catch (error) {
-      // The log may have been closed because the partition has gone elsewhere.
+      // The log may have been closed because the partition has moved to another broker.
       if (this.#unloaded) return;
       logger.error("could not load a coordinator's log", {
         topic,
@@ -134,7 +134,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     });
   }
 
-  /** The partition is led elsewhere: all requests are refused with that error. */
+  /** This broker no longer leads the partition: all requests are rejected with the corresponding error. */
   unload(): void {
     if (this.#unloaded) return;
     this.notice({ type: "unload" });
@@ -143,8 +143,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   /**
-   * Lets something happen to the shard. Events that come up while effects are performed wait until all of these are:
-   * appends keep their order. Requests that still reach an unloaded shard are sent elsewhere.
+   * Delivers an event to the shard. Events that occur while effects are performed wait until all these effects are
+   * done, so appends keep their order. Requests that still reach an unloaded shard are redirected.
    */
   protected notice(event: Event | ShardNotice | Request): void {
     this.#events.push(event);
@@ -203,7 +203,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     this.#arm(effects.nextDeadlineMs);
   }
 
-  /** One timer at the next deadline; one that is set for earlier stays, because a tick too many does nothing. */
+  /** Keeps one timer for the next deadline. An earlier timer is kept, because an extra tick has no effect. */
   #arm(deadlineMs: number): void {
     if (deadlineMs === Infinity || this.#timerAtMs <= deadlineMs || this.#unloaded) return;
     this.#timer?.cancel();

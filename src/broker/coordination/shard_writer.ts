@@ -36,9 +36,9 @@ export interface KeyValue {
 export interface WrittenShard<Record> {
   isUnloaded(): boolean;
   encode(record: Record): KeyValue;
-  /** The group or the transactional id that a record is of. */
+  /** The group or transactional id that a record belongs to. */
   ownerOf(record: Record): string | undefined;
-  /** The log has taken these; they are not replicated yet. */
+  /** Called when these appends are in the log; they are not replicated yet. */
   onWritten(appends: readonly ShardAppend<Record>[]): void;
   notice(event: ShardNotice): void;
 }
@@ -50,7 +50,7 @@ export class ShardWriter<Record> {
   readonly #parts: RunnerParts;
   readonly #shard: WrittenShard<Record>;
   readonly #builder = new BatchBuilder();
-  /** Appends that wait for the end of the turn, or for those before them. */
+  /** Appends that wait for the end of the event loop turn, or for earlier appends. */
   #queued: ShardAppend<Record>[] = [];
   #isWriting = false;
 
@@ -118,7 +118,7 @@ export class ShardWriter<Record> {
           const refusal = this.#flush(whole, transaction);
           whole = [];
           before = this.#builder.mark();
-          // Records of this append that were in the batch are not in the log, so the others need not come.
+          // The batch with earlier records of this append was not written, so the remaining records are skipped.
           if (index > 0) errorCode = refusal;
           if (errorCode !== ErrorCode.NONE) break;
         }
@@ -133,7 +133,7 @@ export class ShardWriter<Record> {
     if (transaction !== undefined) this.#builder.reset({});
   }
 
-  /** The bytes of a record; null when it has none, because something in it is larger than its place. */
+  /** The bytes of a record; null when it cannot be encoded, because a value is too large for its field. */
   #encode(record: Record): KeyValue | null {
     try {
       return this.#shard.encode(record);
@@ -149,14 +149,14 @@ export class ShardWriter<Record> {
     }
   }
 
-  /** Whether a record may be in one batch with those before it: a batch that is too large would cost all of them. */
+  /** Whether a record fits into the batch with the previous records. An oversized batch would fail all of them. */
   #fits(record: KeyValue, timestamp: number): boolean {
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#parts.partition.log.config.maxMessageBytes);
     return this.#builder.count === 0 ||
       this.#builder.uncompressedBytesWith({ timestamp, ...record }) <= maxBytes;
   }
 
-  /** Writes the batch that ends these appends. Returns why the log refuses it, or NONE. */
+  /** Writes the last batch of these appends. Returns the error code of the log, or NONE. */
   #flush(appends: readonly ShardAppend<Record>[], transaction: ShardTransaction | undefined): number {
     const batch = this.#builder.build();
     this.#builder.reset();
@@ -171,7 +171,7 @@ export class ShardWriter<Record> {
     this.#write([append], (partition) => partition.appendMarker(batch, { transactionVersion }));
   }
 
-  /** Returns why the log refuses it, or NONE. */
+  /** Returns the error code with which the log rejects the write, or NONE. */
   #write(appends: readonly ShardAppend<Record>[], append: (partition: Partition) => AppendResult): number {
     const { partition, logger } = this.#parts;
     let errorCode: number = ErrorCode.NOT_COORDINATOR;

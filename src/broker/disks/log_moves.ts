@@ -59,7 +59,7 @@ export class LogMoves {
     this.#mover.stop();
   }
 
-  /** The copies of a partition, or of all, that are not complete yet. */
+  /** The incomplete copies of one partition, or of all partitions. */
   futures(): FutureReplica[] {
     const { logs } = this.#parts;
     return logs.futures.all().map((log) => ({

@@ -24,27 +24,27 @@ type Reader = Pick<
 /** The reader, its position and its limits. */
 export interface PartitionReadOptions {
   readonly reader: Reader;
-  /** The replica that is here, led or not. */
+  /** The local replica, leader or follower. */
   readonly replica: Partition | undefined;
   readonly maxBytes: number;
   /** Return one batch even when it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
   readonly byTopicId: boolean;
-  /** False when the request is read again after a wait: its information about a follower is old by then. */
+  /** False when the request is processed again after a wait: its information about a follower is stale by then. */
   readonly isFirst: boolean;
 }
 
 /** The response for one partition. Offsets are -1 when the partition is unknown. */
 export interface PartitionRead {
-  /** The replica that is here, whether or not it was read. */
+  /** The local replica, whether or not it was read. */
   readonly replica: Partition | undefined;
   readonly errorCode: number;
-  /** Where reading ended, or would have: the end of the log for followers. */
+  /** The offset at which reading ended or would have ended: the log end offset for followers. */
   readonly readableTo: number;
   readonly highWatermark: number;
   readonly lastStableOffset: number;
   readonly logStartOffset: number;
-  /** Where the client's log and this one part ways (KIP-595). */
+  /** The point where the client's log diverges from this log (KIP-595). */
   readonly divergingEpoch: { readonly epoch: number; readonly endOffset: number } | undefined;
   readonly abortedTransactions:
     | readonly { readonly producerId: Long; readonly firstOffset: number }[]
@@ -53,7 +53,7 @@ export interface PartitionRead {
   readonly preferredReadReplica: number;
   /** The follower gets no records now, because of the quota (KIP-73). */
   readonly isThrottled: boolean;
-  /** Whether the records are in remote storage only: they come, or are here. */
+  /** Whether the records are only in remote storage; they may be loading or already loaded. */
   readonly isStored: boolean;
   /** Null when there is nothing to return. */
   readonly records: RecordsSource | null;
@@ -78,7 +78,7 @@ export function readPartition(
     if (read !== null) return read;
     fetchOffset = found.log.logStartOffset;
   }
-  // Where nothing is left, there is nothing to diverge from (KAFKA-12996).
+  // The client cannot diverge from a part of the log that is deleted (KAFKA-12996).
   if (fetchOffset < found.log.logStartOffset) return refusedRead(ErrorCode.OFFSET_OUT_OF_RANGE, replica);
   const diverging = divergence(found, wanted);
   if ((diverging !== undefined || fetchOffset > found.log.logEndOffset) && reader.onAhead(found)) {
@@ -113,8 +113,8 @@ function isStored(
 }
 
 /**
- * The records that have arrived from remote storage; null when the next are on the disk. This never waits: the fetch
- * does, as at the end of a log.
+ * The records that have arrived from remote storage; null when the next records are on the local disk. This function
+ * never waits: the fetch waits instead, as it does at the end of a log.
  */
 function readStored(
   partition: Partition,
@@ -140,7 +140,10 @@ function readStored(
   };
 }
 
-/** The leader if it is here, or a follower when that will do; else why not. */
+/**
+ * The local replica if it is the leader, or a follower that may serve the request; otherwise the reason for the
+ * rejection.
+ */
 function servingReplica(
   { replicas }: BrokerContext,
   { topicId, topic, index }: FetchedPartition,
@@ -149,7 +152,8 @@ function servingReplica(
   if (replica?.isLeader === true) return replica;
   const found = byTopicId ? replicas.leaderById(topicId, index) : replicas.leaderOf(topic, index);
   if (typeof found !== "number" || !reader.mayReadFollowers) return found;
-  // An elected replica that does not lead yet may lack its end, and consumers believe its "out of range".
+  // An elected replica that does not lead yet may lack the end of its log, and consumers would trust its "out of range"
+  // error.
   const isFollower = replica?.log.offline === null && replica.state.leader >= 0 &&
     replica.state.leader !== replica.localId;
   return isFollower ? replica : found;
@@ -165,7 +169,7 @@ function finish(
   if (read.kind === "storage-error" || read.kind === "corrupt-message") {
     return refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition);
   }
-  // The disk may have given it up meanwhile.
+  // The records may have been deleted from the local disk in the meantime.
   if (read.kind !== "records" && isStored(partition, wanted, reader)) return describe(partition, reader);
   if (read.kind !== "records") return refusedRead(outOfRange(partition, wanted), partition);
   const { records } = read;
@@ -180,7 +184,7 @@ function finish(
   };
 }
 
-/** While batches are missing, so may be the markers that tell which transactions were aborted. */
+/** While batches are missing, the markers of aborted transactions may be missing too. */
 function withoutTransactions(described: PartitionRead, records: RecordsSource): PartitionRead {
   const bytes = new Uint8Array(records.byteLength);
   records.writeTo(bytes);

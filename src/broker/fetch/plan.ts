@@ -15,7 +15,7 @@ import {
 /** The partitions to read, and the session that they belong to. */
 export interface FetchPlan {
   readonly session: FetchSession | null;
-  /** Return only partitions with news. */
+  /** Return only partitions that have changed. */
   readonly incremental: boolean;
   readonly byTopicId: boolean;
   readonly partitions: readonly FetchedPartition[];
@@ -88,7 +88,8 @@ function name(session: FetchSession, one: FetchedPartition): void {
     known.lastFetchedEpoch = one.lastFetchedEpoch;
     known.logStartOffset = one.logStartOffset;
     known.maxBytes = one.maxBytes;
-    // A follower that had to flush or truncate its log, or that has a new epoch, has not stored what it was sent.
+    // A follower has not stored the records of the last response if it had to flush or truncate its log, or if it has a
+    // new epoch.
     if (session.links.isFollower) known.toldLogStartOffset = -1;
   }
   session.links.name(known ?? one);

@@ -1,7 +1,7 @@
 /**
- * Chooses the replica that a consumer should read from. The rack-aware selector prefers one in the consumer's rack,
- * to save traffic between racks (KIP-392). Without a selector only leaders serve consumers, and a client with old
- * metadata that asks a follower is refused at once (KAFKA-14255).
+ * Chooses the replica that a consumer should read from. The rack-aware selector prefers a replica in the consumer's
+ * rack, to save traffic between racks (KIP-392). Without a selector only leaders serve consumers, and a follower
+ * immediately rejects a fetch from a client with stale metadata (KAFKA-14255).
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";

@@ -1,4 +1,4 @@
-/** The two kinds of reader, consumers and followers. All that differs between them in a Fetch is here. */
+/** The two kinds of reader: consumers and followers. This file contains all differences between them in a Fetch. */
 
 import { NO_NODE, type NodeId, nodeId } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -11,23 +11,23 @@ import { isFarFrom, preferredReadReplica, readsNearby } from "./read_replicas.ts
 import type { FetchedPartition } from "./session.ts";
 import type { FetchPlace } from "./watch.ts";
 
-/** The isolation level that hides what undecided transactions hold back (KIP-98). */
+/** The isolation level that hides the records that open transactions hold back (KIP-98). */
 const READ_COMMITTED = 1;
 /** The first version with the consumer's rack (KIP-392). */
 const FIRST_RACK_VERSION = 11;
 
 /**
- * The most bytes in a consumer's response, whatever the client allows (Kafka's default: 50 MB), because other
- * requests wait while it is passed to the system.
+ * The maximum size of a consumer's response, whatever the client allows (Kafka's default: 50 MB), because other
+ * requests wait while the response is passed to the operating system.
  */
 const RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
- * The most of it that comes through memory: it is put together there, and a response of this size finds its buffer
- * from the one before.
+ * The maximum number of response bytes that are copied through memory. The response is assembled there, and up to this
+ * size it reuses the buffer of the previous response.
  */
 export const COPIED_BYTES = 3.5 * 1024 * 1024;
 
-/** The answer when a reader gets no records of a partition. */
+/** The result when a reader gets no records of a partition. */
 export interface Detour {
   /** The follower has to wait, because of the quota (KIP-73). */
   readonly isThrottled?: true;
@@ -39,32 +39,35 @@ export interface Detour {
 export interface FetchReader {
   /** Whether this is replication: a follower copies the log as it is. */
   readonly isReplica: boolean;
-  /** Whether replicas serve it that do not lead (KIP-392). */
+  /** Whether followers may serve this reader (KIP-392). */
   readonly mayReadFollowers: boolean;
-  /** Whether it needs to know at once that a high watermark has moved. */
+  /** Whether the reader needs to know at once that a high watermark has moved. */
   readonly wantsHighWatermark: boolean;
   /** Whether it reads only committed transactions. */
   readonly readCommitted: boolean;
   /** The maximum size of a response, whatever the request allows. */
   readonly maxBytes: number;
-  /** The most of it that may come through memory now. */
+  /** The maximum number of response bytes that may be copied through memory now. */
   readonly copiedBytes: number;
   /** Called for every request. */
   onRequest(): void;
   mayRead(topic: string): boolean;
   /** Where reading ends. */
   endOf(partition: Partition): number;
-  /** Where it waits for records at `fetchOffset`. */
+  /** The place where the reader waits for records at `fetchOffset`. */
   placeAt(partition: Partition, fetchOffset: number): FetchPlace;
   /** Checks a new request and stores its information about the reader; returns an error code, or NONE. */
   onFetch(partition: Partition, wanted: FetchedPartition): number;
-  /** It has records that the partition lacks. Returns whether it must ask again instead of truncating its log. */
+  /**
+   * Called when the reader has records that the partition lacks. Returns whether the reader must retry instead of
+   * truncating its log.
+   */
   onAhead(partition: Partition): boolean;
-  /** The answer when it may not read; null when it may. `isFirst` is false after a wait. */
+  /** The result when the reader may not read; otherwise null. `isFirst` is false after a wait. */
   detour(partition: Partition, wanted: FetchedPartition, isFirst: boolean): Detour | null;
-  /** Whether a follower may become the better one to read from. */
+  /** Whether a follower may become the preferred read replica. */
   mayComeToPrefer(partition: Partition): boolean;
-  /** Called with the bytes of records that it receives. */
+  /** Called with the number of record bytes that the reader receives. */
   onGiven(partition: Partition, bytes: number): void;
 }
 
@@ -95,7 +98,7 @@ class ConsumerReader implements FetchReader {
     this.#context = context;
     this.#rackId = request.rackId;
     this.readCommitted = request.isolationLevel === READ_COMMITTED;
-    // From v11 on consumers know what to do when they are sent to a follower.
+    // From v11 on, consumers support a redirect to a follower.
     this.mayReadFollowers = context.apiVersion >= FIRST_RACK_VERSION && readsNearby(broker.config);
   }
 
@@ -105,7 +108,7 @@ class ConsumerReader implements FetchReader {
     return Math.min(RESPONSE_BYTES, config.get("fetch.max.bytes"), quotas.maxFetchBytes(this.#context));
   }
 
-  /** Smaller while other clients do not read their answers. */
+  /** Smaller while other clients do not read their responses. */
   get copiedBytes(): number {
     return Math.min(COPIED_BYTES, this.#context.connection.answerBytes ?? COPIED_BYTES);
   }
@@ -168,7 +171,7 @@ class FollowerReader implements FetchReader {
     this.#id = nodeId(replicaState.replicaId >= 0 ? replicaState.replicaId : replicaId);
     this.#brokerEpoch = replicaState.replicaEpoch;
     this.readCommitted = isolationLevel === READ_COMMITTED;
-    // It serves consumers itself, and has to know how far.
+    // The follower serves consumers itself, so it needs the high watermark.
     this.wantsHighWatermark = readsNearby(broker.config);
   }
 
@@ -198,7 +201,9 @@ class FollowerReader implements FetchReader {
     return partition.onFollowerAhead(this.#id);
   }
 
-  /** A follower is throttled only while no acknowledgement waits for it: it is not in sync, nor about to be. */
+  /**
+   * A follower is throttled only while no acknowledgement waits for it: it is neither in the ISR nor about to join it.
+   */
   detour(partition: Partition): Detour | null {
     const { leader } = this.#broker.replicas.quotas;
     if (!this.#isLimitedAt(partition) || !leader.isExceeded) return null;

@@ -20,7 +20,7 @@ export interface Fetch {
   readonly context: RequestContext;
   readonly plan: FetchPlan;
   readonly reader: FetchReader;
-  /** The bytes that an early response needs; at most the size of a full one. */
+  /** The bytes that an early response needs; at most the size of a full response. */
   readonly minBytes: number;
   /** The maximum size of the response. */
   readonly maxBytes: number;
@@ -45,7 +45,7 @@ export interface Round {
   /** One for each of the partitions. */
   readonly reads: readonly PartitionRead[];
   readonly bytes: number;
-  /** Whether the client must be answered at once: an error, a diverging log, or records from remote storage. */
+  /** Whether the response must be sent at once: it has an error, a diverging log, or records from remote storage. */
   readonly urgent: boolean;
   /** Whether records are on their way from remote storage. */
   readonly isComing: boolean;
@@ -54,8 +54,9 @@ export interface Round {
 }
 
 /**
- * Reads these partitions one after the other, because what one returns leaves less room for the next. After a wait a
- * request is read again: `isFirst` is false then. A single partition takes no steps unless its records must be loaded.
+ * Reads these partitions one after the other, because the records of each partition leave less room for the next. After
+ * a wait the request is processed again, with `isFirst` false. A single partition takes no steps unless its records
+ * must be loaded.
  */
 export function readRound(
   broker: BrokerContext,
@@ -91,7 +92,7 @@ function* readAll(
   return round;
 }
 
-/** Whether more can be read by now than when the round was made: reading a file takes time. */
+/** Whether more records have become readable since the round was made, because reading a file takes time. */
 export function hasMovedOn(broker: BrokerContext, { plan, reader }: Fetch, round: Round): boolean {
   const links = plan.session?.links;
   if (links?.isFollower === true) {
@@ -121,7 +122,7 @@ export function hasNews(wanted: FetchedPartition, read: PartitionRead): boolean 
     read.logStartOffset !== wanted.toldLogStartOffset;
 }
 
-/** A replica of the partition that is here, led or not. */
+/** The local replica of the partition, leader or follower. */
 function findPartition(
   { replicas }: BrokerContext,
   { byTopicId }: FetchPlan,
@@ -138,14 +139,14 @@ class RoundBuilder implements Round {
   isComing = false;
   /** Whether a read left records behind because the response was full. */
   #isCut = false;
-  /** How many of the reads took all that there is, so that more may come. */
+  /** The number of reads that returned all available records, so that more may follow. */
   #exhausted = 0;
   readonly #broker: BrokerContext;
   readonly #fetch: Fetch;
   readonly #isFirst: boolean;
   readonly #limitBytes: number;
   #leftBytes: number;
-  /** How much more may come through memory. */
+  /** How many more bytes may be copied through memory. */
   #leftCopiedBytes: number;
 
   constructor(
@@ -207,8 +208,8 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * The next fetch of the session reads the partitions that were left out. A follower names the others again; a
-   * consumer that does not gets the same values again.
+   * The next fetch of the session reads the partitions that were left out. A follower lists the other partitions again;
+   * a consumer that does not list them gets the same values again.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
     const links = this.#fetch.plan.session?.links;
@@ -218,7 +219,9 @@ class RoundBuilder implements Round {
     else if (hasMore || (!links.isFollower && this.#mayDifferNext(read))) links.change(wanted);
   }
 
-  /** Whether the next response to a consumer may change, or must be repeated, although nothing happens here. */
+  /**
+   * Whether the next response to a consumer may change, or must be repeated, even if nothing changes on this broker.
+   */
   #mayDifferNext({ replica, errorCode, divergingEpoch, preferredReadReplica }: PartitionRead): boolean {
     return replica === undefined || errorCode !== ErrorCode.NONE || divergingEpoch !== undefined ||
       preferredReadReplica >= 0 || this.#fetch.reader.mayComeToPrefer(replica);
@@ -226,8 +229,8 @@ class RoundBuilder implements Round {
 }
 
 /**
- * Less than a percent counts as nothing: it would cost a search for a small batch in each of the next partitions,
- * perhaps on the disk.
+ * A remainder below one percent counts as zero: using it would need a search for a small batch in each of the next
+ * partitions, perhaps on disk.
  */
 function whatIsLeft(bytes: number, limitBytes: number): number {
   return bytes < limitBytes / 100 ? 0 : bytes;

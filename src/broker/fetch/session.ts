@@ -1,6 +1,6 @@
 /**
- * Incremental fetch sessions (KIP-227): the broker remembers what a client fetches, so that requests carry only what
- * changed and responses only partitions with news. With topic ids (KIP-516) partitions are remembered by id.
+ * Incremental fetch sessions (KIP-227): the broker remembers which partitions a client fetches, so that requests and
+ * responses contain only the partitions that have changed. With topic ids (KIP-516) partitions are remembered by id.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -22,18 +22,18 @@ export interface FetchedPartition {
   toldHighWatermark: number;
   /** -1 while the next response must contain the partition, changed or not. */
   toldLogStartOffset: number;
-  /** Whether the request names it, so that its information about a follower is new. */
+  /** Whether the request lists this partition, so that its information about a follower is current. */
   isNamed: boolean;
-  /** Its place in a consumer's session: those with lower numbers are read first. */
+  /** The position in a consumer's session: partitions with lower numbers are read first. */
   order: number;
 }
 
-/** The epoch of a full fetch without a session, or at its end. */
+/** The epoch of a full fetch that has no session or closes its session. */
 export const FINAL_EPOCH = -1;
 /** The epoch that starts a new session. */
 export const INITIAL_EPOCH = 0;
 
-/** Sessions unused for this long give way to new ones. */
+/** Sessions that are unused for this long may be evicted for new ones. */
 const EVICTABLE_AFTER_MS = 120_000;
 
 /** The client of the session, and how it names partitions. */
@@ -52,7 +52,7 @@ export class FetchSession {
   lastUsedMs: number;
   /** The partitions with changes for the client. */
   readonly links: SessionLinks;
-  /** Settles when partitions have been read for a request of this session; null while none are. */
+  /** Settles when the current read for a request of this session is done; null while no read is in progress. */
   reading: Promise<void> | null = null;
   /** Everything else that the responses to a consumer depend on. */
   #view: readonly unknown[] = [];
@@ -65,7 +65,7 @@ export class FetchSession {
     this.lastUsedMs = nowMs;
   }
 
-  /** Takes steps that read for one request; the next one waits until they are over. */
+  /** Runs the read steps of one request; the next request waits until they are done. */
   *read<R>(steps: Steps<R>): Steps<R> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.reading = promise;
@@ -77,7 +77,7 @@ export class FetchSession {
     }
   }
 
-  /** Puts a partition behind the others: one that is new, or that had data, so that none starves. */
+  /** Moves a partition that is new or had data to the end of the order, so that no partition starves. */
   moveToEnd(partition: FetchedPartition): void {
     partition.order = ++this.#lastOrder;
   }
@@ -98,7 +98,7 @@ export function sessionKey(usesTopicIds: boolean, partition: FetchedPartition): 
 /** The sessions of one broker, at most `maxSessions` of them. */
 export class FetchSessions {
   readonly #random: Random;
-  /** In the order of use, the longest unused first. */
+  /** Ordered by last use, least recently used first. */
   readonly #sessions = new Map<number, FetchSession>();
 
   constructor(random: Random) {
@@ -110,8 +110,8 @@ export class FetchSessions {
   }
 
   /**
-   * A new session, or null when all places are taken by sessions in use. Followers always get one: there are few of
-   * them, and each costs more without.
+   * A new session, or null when all slots are taken by sessions in use. Followers always get a session: there are few
+   * of them, and each costs more without one.
    */
   create(kind: SessionKind, nowMs: number, maxSessions: number): FetchSession | null {
     if (this.#sessions.size >= maxSessions) {

@@ -67,8 +67,8 @@ class SessionLink implements FetchWaiter {
   }
 
   /**
-   * No request waits. One notification is enough until the consumer asks again, which it may never do: a session
-   * outlives its connection.
+   * Called while no request waits. One notification is enough until the consumer fetches again, which it may never do:
+   * a session outlives its connection.
    */
   #onMissed(isUrgent: boolean): void {
     if (this.#links.isFollower) return;
@@ -97,7 +97,7 @@ export class SessionLinks {
     this.#changed.add(one);
   }
 
-  /** A partition has something to tell, or may have when it is read again. */
+  /** A partition has a change to report, or may have one when it is read again. */
   change(one: FetchedPartition): void {
     this.#changed.add(one);
   }
@@ -107,20 +107,20 @@ export class SessionLinks {
     one.isNamed = false;
   }
 
-  /** The fetch that waits for one of them; the next request of the session overtakes it. */
+  /** The fetch that waits for one of these partitions; the next request of the session supersedes it. */
   get waiting(): FetchWatch | null {
     return this.#waiting;
   }
   set waiting(watch: FetchWatch | null) {
     this.#waiting = watch;
     if (watch === null || this.isFollower) return;
-    // A partition that has notified may change again.
+    // A partition that has already reported a change may change again.
     for (const one of this.#changed) this.#links.get(one)?.begin();
   }
 
   /**
-   * Called before a partition is read: from now on it reports new changes, through `place`. That is looked up for
-   * each read, because the partition may not have been here when the client named it.
+   * Called before a partition is read: from now on the partition reports new changes through `place`. `place` is looked
+   * up for each read, because the partition may not have been on this broker when the client added it.
    */
   listen(wanted: FetchedPartition, place: FetchPlace | undefined): void {
     this.#changed.delete(wanted);
@@ -139,8 +139,8 @@ export class SessionLinks {
   }
 
   /**
-   * The changed partitions, except those whose records a follower was sent and has not confirmed. A consumer gets its
-   * partitions in the order of earlier responses.
+   * The changed partitions, except those whose records were sent to a follower and are not confirmed yet. A consumer
+   * gets its partitions in the order of earlier responses.
    */
   toRead(): FetchedPartition[] {
     const found: FetchedPartition[] = [];

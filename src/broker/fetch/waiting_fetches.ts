@@ -17,7 +17,7 @@ export class WaitingFetches {
   readonly replicas = new FetchPlace();
   /** Bytes appended since the high watermark was last at the end of the log. */
   #unreadableBytes = 0;
-  /** Bytes below the high watermark that undecided transactions hold back, more or less. */
+  /** The approximate number of bytes below the high watermark that open transactions hold back. */
   #unstableBytes = 0;
 
   get size(): number {
@@ -25,12 +25,12 @@ export class WaitingFetches {
     return readers.size + committedReaders.size + storedReaders.size + replicas.size;
   }
 
-  /** The log has grown. To be called before the high watermark moves because of it. */
+  /** The log has grown. Call this before the append moves the high watermark. */
   onAppended(bytes: number): void {
     this.#unreadableBytes += bytes;
   }
 
-  /** A new leader's whole log becomes readable to waiting fetches once the high watermark is there. */
+  /** A new leader's whole log becomes readable to waiting fetches once the high watermark reaches its end. */
   onLeader(log: PartitionLog): void {
     if (log.highWatermark < log.logEndOffset) this.#unreadableBytes = log.sizeBytes;
   }
@@ -39,7 +39,7 @@ export class WaitingFetches {
   onHighWatermark(log: PartitionLog, before: number, stableBefore: number): void {
     const { highWatermark, logEndOffset } = log;
     let bytes = this.#unreadableBytes;
-    // Batches are not looked up for this: their share of the offsets is near enough to their share of the bytes.
+    // This estimate looks up no batches: their share of the offsets is close enough to their share of the bytes.
     if (highWatermark < logEndOffset) {
       bytes = Math.ceil(bytes * (highWatermark - before) / (logEndOffset - before));
     }

@@ -44,7 +44,7 @@ export class FetchPlace {
   /** `bytes` more can be read. */
   onReadable(bytes: number): void {
     if (this.#watches.size === 0) return;
-    // A watch that is satisfied leaves the set, which a Set allows while it is walked.
+    // A satisfied watch removes itself from the set, which a Set allows during iteration.
     for (const watch of this.#watches) watch.onReadable(bytes);
   }
 
@@ -102,7 +102,7 @@ export class FetchWatch implements FetchWaiter {
     if (this.#wait.wantsHighWatermark === true) this.#satisfied();
   }
 
-  /** Ends the wait now: the response has the records that are there. */
+  /** Ends the wait now: the response contains the available records. */
   finish(): void {
     if (!this.#leave()) return;
     this.#finish();

@@ -10,7 +10,7 @@ type GroupConfigName = keyof typeof groupTable;
 
 type Limits = readonly [min: BrokerConfigName, max: BrokerConfigName];
 
-/** The broker's config for groups that do not set their own, and its limits for those that do. */
+/** The broker's config for groups that do not set their own value, and the broker's limits for groups that do. */
 const ofBroker: Partial<Record<GroupConfigName, readonly [BrokerConfigName, Limits?]>> = {
   "consumer.session.timeout.ms": ["group.consumer.session.timeout.ms"],
   "consumer.heartbeat.interval.ms": ["group.consumer.heartbeat.interval.ms"],
@@ -95,7 +95,7 @@ export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}
     },
     minSessionTimeoutMs: config.get("group.min.session.timeout.ms"),
     maxSessionTimeoutMs: config.get("group.max.session.timeout.ms"),
-    // It changes when a second node joins.
+    // This value changes when a second node joins.
     get initialRebalanceDelayMs() {
       return config.get("group.initial.rebalance.delay.ms");
     },

@@ -19,7 +19,7 @@ export interface GroupCoordinatorParts extends CoordinatorParts {
   readonly random: Random;
 }
 
-/** How many groups a line of the log names. */
+/** The maximum number of groups named in one log line. */
 const MAX_NAMES = 20;
 
 export class GroupCoordinator {
@@ -38,7 +38,7 @@ export class GroupCoordinator {
     });
   }
 
-  /** Takes up shards that are led here from now on and gives up the others. Called after the replicas are updated. */
+  /** Loads the shards that this broker now leads and unloads the others. Called after the replicas are updated. */
   onMetadata(change: MetadataChange): void {
     const gone: DeletedTopic[] = [];
     let isOther = change.security;
@@ -64,7 +64,9 @@ export class GroupCoordinator {
     return this.#topicsVersion;
   }
 
-  /** Sends a request to the shard of a group; returns `refuse`'s answer when it is led elsewhere. */
+  /**
+   * Sends a request to the shard of a group; returns the result of `refuse` when this broker does not lead the shard.
+   */
   ask<T extends GroupResponse>(
     groupId: string,
     request: ShardRequest,
@@ -85,7 +87,7 @@ export class GroupCoordinator {
     return ErrorCode.NOT_COORDINATOR;
   }
 
-  /** Logs once which stored groups are kept but not served, after all logs led here were read. */
+  /** Logs once which stored groups are kept but not served, after all logs that this broker leads have been read. */
   #tellKept(): void {
     const shards = [...this.shards];
     if (this.shards.isIncomplete || shards.some(({ isLoaded }) => !isLoaded)) return;
@@ -125,7 +127,7 @@ export class GroupCoordinator {
   }
 }
 
-/** The first of many names, for a line of the log. */
+/** The first few of many names, for a log line. */
 function shortened(names: readonly (string | number)[]): string {
   const more = names.length - MAX_NAMES;
   return names.slice(0, MAX_NAMES).join(", ") + (more > 0 ? ` and ${more} more` : "");

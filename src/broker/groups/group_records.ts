@@ -30,7 +30,7 @@ const GROUP_METADATA = 2;
 const keys = new ByteWriter(1024);
 const values = new ByteWriter(1024);
 
-/** The bytes are the writer's, valid until it is used again. */
+/** The bytes belong to the writer, and are valid until the writer is used again. */
 function encode<M extends Message>(
   writer: ByteWriter,
   prefix: number,
@@ -47,7 +47,7 @@ function encode<M extends Message>(
 /** The types of the records of streams groups, by Kafka's numbers: each key starts with the group id. */
 const KEPT_TYPES = { first: 17, last: 23, ofMembers: [19, 21, 22] };
 
-/** The bytes are copied: those of the record are views of a part of the log. */
+/** Copies the bytes, because the record's key and value are views into a part of the log. */
 function keptRecordOf(key: Uint8Array, value: Uint8Array | null): KeptRecord | null {
   const reader = new ByteReader(key);
   const prefix = reader.readInt16();
@@ -122,7 +122,7 @@ export function decodeValue<M extends Message>(
   return { value: codecOf(message, version).decode(reader), version };
 }
 
-/** A record of the log; null for one of a type that came after Kafka 4.4, which a shard passes over. */
+/** Decodes a record of the log; null for a record type newer than Kafka 4.4, which a shard skips. */
 export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): GroupRecord | null {
   const reader = new ByteReader(key);
   const prefix = reader.readInt16();

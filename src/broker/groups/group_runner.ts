@@ -25,9 +25,9 @@ import { decodeGroupRecord, encodeGroupRecord } from "./group_records.ts";
 
 /** The counters of all groups of a broker. */
 export class GroupCounters {
-  /** Rebalances whose members were all there. */
+  /** Rebalances in which all members have joined. */
   rebalances = 0;
-  /** Offsets that went to the log. */
+  /** Offsets that were written to the log. */
   offsetCommits = 0;
 }
 
@@ -46,7 +46,7 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
   readonly shard: GroupShard;
   readonly #parts: GroupRunnerParts;
   readonly #tooLarge = new Repeats();
-  /** The types of records that were passed over, by Kafka's numbers. */
+  /** The types of skipped records, by Kafka's numbers. */
   readonly unknownTypes = new Set<number>();
 
   constructor(parts: GroupRunnerParts) {
@@ -55,7 +55,7 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
     this.shard = new GroupShard(parts.config, parts.newUuid);
   }
 
-  /** Topics that are gone take their offsets with them. */
+  /** Removes the offsets of deleted topics. */
   onTopicsDeleted(topics: readonly { readonly name: string; readonly topicId: string }[]): void {
     if (this.isLoaded) this.notice({ type: "topicsDeleted", topics });
   }

@@ -11,7 +11,7 @@ import { groupRequestContext } from "./request_context.ts";
 type MemberApi = "joinGroup" | "syncGroup" | "heartbeat" | "leaveGroup";
 type WithoutContext<Request> = Request extends unknown ? Omit<Request, "context"> : never;
 
-/** The answer of the group's shard, or that of `refuse`. */
+/** The response of the group's shard, or the result of `refuse`. */
 export function askForMember<T extends GroupResponse>(
   broker: BrokerContext,
   asked: WithoutContext<Extract<ShardRequest, { readonly type: MemberApi }>>,

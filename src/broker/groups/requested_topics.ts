@@ -65,7 +65,7 @@ export function merge(
 ): AnsweredTopic[] {
   const topics = answered.map((topic) => ({ ...topic, partitions: [...topic.partitions] }));
   const keyOf = ({ name, topicId }: AnsweredTopic) => `${topicId}/${name}`;
-  // The first result of a topic includes the others.
+  // The other results of a topic are merged into its first result.
   const byKey = new Map(topics.toReversed().map((topic) => [keyOf(topic), topic]));
   for (const topic of refused) {
     const first = byKey.get(keyOf(topic));

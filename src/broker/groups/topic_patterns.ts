@@ -1,4 +1,7 @@
-/** The topics that match the patterns of consumer group members (KIP-848): of those that the member may describe. */
+/**
+ * Finds the topics that match the patterns of consumer group members (KIP-848), among the topics that the member may
+ * describe.
+ */
 
 import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
 import { TopicRight } from "../../security/acl/rights.ts";

@@ -1,13 +1,12 @@
 /**
  * Produce (0): appends one record batch to each of the named partitions.
  *
- * Served from v3; advertised from v0, because old librdkafka takes a higher minimum for a broker that cannot do
- * compression (KAFKA-18659). v13+: topics by id (KIP-516). v10+: the current leader in the answer (KIP-951).
- * acks 0: no answer, and an error closes the connection; 1: appended here; all (-1): on every replica in sync.
- * With `flush.messages=1` acks 1 and all also wait for the disk.
- * The records of a transaction go through a gate, which asks its coordinator (KIP-890).
- * Where it takes long, others have their turn between two partitions; the next request of the connection waits until
- * everything is appended.
+ * Served from v3; advertised from v0, because old librdkafka assumes that a broker with a higher minimum does not
+ * support compression (KAFKA-18659). v13+: topics by id (KIP-516). v10+: the current leader in the response (KIP-951).
+ * acks 0: no response, and an error closes the connection; 1: appended on this broker; all (-1): on every in-sync
+ * replica. With `flush.messages=1` acks 1 and all also wait for the disk. The records of a transaction pass a gate,
+ * which checks with the transaction's coordinator (KIP-890). A long request yields to other requests between two
+ * partitions; the next request of the connection waits until everything is appended.
  */
 
 import { andThen, isSteps, type Steps } from "../../core/work/steps.ts";
@@ -77,7 +76,7 @@ function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | 
     for (const data of topic.partitionData) {
       if (isBegun) yield;
       isBegun = true;
-      // The bytes of the request went with the connection.
+      // The bytes of the request were released when the connection closed.
       if (context.connection.closed) return NO_RESPONSE;
       const appended = appendBatch(broker, topicNameIn(topic, broker, context), data, attempt);
       partitionResponses.push(isSteps(appended) ? yield* appended : appended);
@@ -86,7 +85,7 @@ function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | 
   return answerTo(broker, attempt, { responses });
 }
 
-/** Records of a transaction need a right on the transactional id besides those on the topics. */
+/** Records of a transaction need a permission on the transactional id, in addition to the permissions on the topics. */
 function mayTransact(broker: BrokerContext, request: ProduceRequest, context: RequestContext): boolean {
   const isTransactional = request.topicData.some(({ partitionData }) =>
     partitionData.some(({ records }) => records !== null && isTransactionalBatch(records))
@@ -141,7 +140,7 @@ async function answerAfter(
   return tellLeaders(broker, response, context);
 }
 
-/** A client that asked the wrong broker gets the current leader (KIP-951). */
+/** A client that sent its request to the wrong broker gets the current leader (KIP-951). */
 function tellLeaders(broker: BrokerContext, response: Answers, context: RequestContext): ProduceResponse {
   if (context.apiVersion < FIRST_LEADER_VERSION) return response;
   let leaders: CurrentLeaders | undefined;

@@ -1,9 +1,9 @@
 /**
  * Fetch (1): reads record batches, waiting until `minBytes` can be read or `maxWaitMs` have passed.
  *
- * v7+: incremental sessions (KIP-227). v9+: leader epochs are checked (KIP-320). v12+: divergence of a client's log
- * is told (KIP-595). v13+: topics by id (KIP-516). At least one batch is returned even above all byte limits, or a
- * consumer could never pass a large one; a fetch from inside a batch returns the whole batch.
+ * v7+: incremental sessions (KIP-227). v9+: leader epochs are checked (KIP-320). v12+: divergence of a client's log is
+ * reported (KIP-595). v13+: topics by id (KIP-516). At least one batch is returned even above all byte limits;
+ * otherwise a consumer could never get past a large batch. A fetch from inside a batch returns the whole batch.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -60,7 +60,7 @@ function answer(
 ): Answer | Steps<Answer> {
   if (request.isRepair) return answerRepair(broker, request, context);
   const session = broker.fetchSessions.find(request.sessionId);
-  // Responses are sent in the order of the requests, so one that waits would block this one.
+  // Responses are sent in request order, so a waiting request would block this response.
   if (session?.nextEpoch === request.sessionEpoch) session.links.waiting?.finish();
   const reading = session?.reading ?? null;
   if (reading !== null) return answerAfter(reading, () => answer(broker, request, context));
@@ -72,14 +72,17 @@ function answer(
   return andThen(first, (round) => answerOrWait(broker, incoming, round));
 }
 
-/** Answers when the records for an earlier request of the session have been read. */
+/** Responds after the records for an earlier request of the session have been read. */
 function* answerAfter(reading: Promise<void>, next: () => Answer | Steps<Answer>): Steps<Answer> {
   yield reading;
   const work = next();
   return isSteps(work) ? yield* work : work;
 }
 
-/** Reads for a request. Where that takes steps, the next request of its session waits until they are over. */
+/**
+ * Reads the records for a request. If the read takes several steps, the next request of the session waits until they
+ * are done.
+ */
 function read(
   broker: BrokerContext,
   fetch: Fetch,
@@ -103,7 +106,7 @@ function answerOrWait(broker: BrokerContext, fetch: Fetch, round: Round): Answer
   return waitThenAnswer(broker, fetch, round);
 }
 
-/** As in Kafka, the request does not say how long it waits for remote storage. */
+/** As in Kafka, the request does not control how long it waits for remote storage. */
 function maxWaitMs({ config }: BrokerContext, { request }: Fetch, { isComing }: Round): number {
   return isComing ? config.get("remote.fetch.max.wait.ms") : Math.min(request.maxWaitMs, MAX_WAIT_MS);
 }
@@ -200,7 +203,10 @@ function countRead(
   if (replica !== undefined && records !== null) reader.onGiven(replica, records.byteLength);
 }
 
-/** Consumers before v6 may not know the error of a failed disk. As in Kafka, they are told to look for the leader. */
+/**
+ * Consumers before v6 may not know the error code for a failed disk. As in Kafka, they get an error that makes them
+ * look up the leader.
+ */
 function errorCodeFor({ apiVersion }: RequestContext, errorCode: number): number {
   return errorCode === ErrorCode.KAFKA_STORAGE_ERROR && apiVersion < FIRST_WITH_STORAGE_ERROR
     ? ErrorCode.NOT_LEADER_OR_FOLLOWER

@@ -1,8 +1,8 @@
 /**
  * ListOffsets (2): offsets by timestamp. Special timestamps: -1 latest, -2 earliest, -3 the record with the largest
- * timestamp (KIP-734, v7+), -4 earliest on local disk (KIP-405, v8+), -5 latest tiered (KIP-1005, v9+), -6 earliest
- * not yet tiered (KIP-1023, v11+). With read_committed (v2+) the latest is the last stable offset. To followers the log
- * begins where it does on the disk: they copy that and nothing else.
+ * timestamp (KIP-734, v7+), -4 earliest on local disk (KIP-405, v8+), -5 latest tiered (KIP-1005, v9+), -6 earliest not
+ * yet tiered (KIP-1023, v11+). With read_committed (v2+) the latest is the last stable offset. For followers the log
+ * begins at its local start offset, because they copy only the local log.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -35,7 +35,7 @@ const MAX_TIMESTAMP = -3;
 const EARLIEST_LOCAL = -4;
 const LATEST_TIERED = -5;
 const EARLIEST_PENDING_UPLOAD = -6;
-/** The lowest request version for each of them. */
+/** The lowest request version for each special timestamp. */
 const specialSince: ReadonlyMap<Long, number> = new Map([
   [LATEST, 1],
   [EARLIEST, 1],
@@ -44,7 +44,7 @@ const specialSince: ReadonlyMap<Long, number> = new Map([
   [LATEST_TIERED, 9],
   [EARLIEST_PENDING_UPLOAD, 11],
 ]);
-/** Those for which the log on the disk is enough. */
+/** The special timestamps that need only the local log. */
 const onlyLocal: ReadonlySet<Long> = new Set([LATEST, MAX_TIMESTAMP, EARLIEST_LOCAL]);
 
 type Position = Required<Pick<Answer, "timestamp" | "offset" | "leaderEpoch">>;
@@ -69,7 +69,10 @@ export function listOffsetsHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** Kafka refuses these. Each lookup may read the disk, so a request costs at most one per existing partition. */
+/**
+ * Kafka rejects duplicate partitions. Each lookup may read the disk, so a request costs at most one lookup per existing
+ * partition.
+ */
 function partitionsAskedTwice(request: ListOffsetsRequest): ReadonlySet<string> {
   const seen = new Set<string>();
   const duplicates = new Set<string>();
@@ -109,8 +112,8 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
   const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
   const answer = (position: Position | number): Answer => {
-    // A new leader does not know its predecessor's high watermark yet; its own may be lower than what clients have
-    // already seen (KIP-207).
+    // A new leader does not know its predecessor's high watermark yet; its own may be lower than the offsets that
+    // clients have already seen (KIP-207).
     if (isBehind && (timestamp === LATEST || position === nowhere)) return refuse(notYet(asked.context));
     return typeof position === "number"
       ? refuse(position)
@@ -169,11 +172,11 @@ async function search(partition: Partition, timestamp: Long): Promise<TimestampS
   const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
   if (stored !== null) return stored;
   const local = await offsetForTimestamp(log, timestamp);
-  // A segment that the disk gave up meanwhile was in neither search.
+  // Both searches miss a segment that was deleted from the local disk in the meantime.
   return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
 }
 
-/** An offset that begins or ends something. */
+/** The result for a start or end offset. */
 function startOf({ log, tier }: Partition, offset: number): Position {
   const isStored = tier !== null && offset < log.logStartOffset;
   return { timestamp: -1, offset, leaderEpoch: isStored ? tier.epochAt(offset) : log.epochs.epochAt(offset) };
@@ -193,7 +196,7 @@ async function lookUpInStore(
   return await within(platform.timers, timeoutMs, found) ?? ErrorCode.REQUEST_TIMED_OUT;
 }
 
-/** Does not find records that consumers may not read yet; a log that cannot be read is an error code. */
+/** Ignores records that consumers may not read yet; returns an error code when the log cannot be read. */
 function below(end: number, found: TimestampSearch): Position | number {
   if (found === "storage-error") return ErrorCode.KAFKA_STORAGE_ERROR;
   if (found === "corrupt-message") return ErrorCode.CORRUPT_MESSAGE;

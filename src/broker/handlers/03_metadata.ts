@@ -1,10 +1,10 @@
 /**
  * Metadata (3): brokers, the controller, topics and their leaders.
  *
- * v0: an empty list of topics asks for all; from v1 null does, and an empty list asks for none. v4+:
- * `allowAutoTopicCreation`. v8+: authorized operations (KIP-430), of the cluster up to v10. A client that may not
- * describe a topic does not learn whether it exists; a list of all topics leaves it out. v10+: topic ids; v12 allows
- * to ask by id (KIP-516). A topic that is created by this request is answered with its leaders, not with
+ * v0: an empty list requests all topics; from v1 null requests all topics, and an empty list requests none. v4+:
+ * `allowAutoTopicCreation`. v8+: authorized operations (KIP-430), for the cluster up to v10. A client that may not
+ * describe a topic does not learn whether it exists; a list of all topics omits it. v10+: topic ids; v12 allows
+ * requests by id (KIP-516). A topic that this request creates is returned with its leaders, not with
  * LEADER_NOT_AVAILABLE, unless it was just deleted.
  */
 
@@ -52,12 +52,12 @@ export function metadataHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** The answer for a topic of which the client learns nothing else. */
+/** The result for a topic that contains only an error code. */
 function refuse(errorCode: number, topic: Pick<Topic, "name" | "topicId">): Topic {
   return { ...topic, errorCode, isInternal: false, partitions: [] };
 }
 
-/** Creates the topics that the client may create. Returns the error codes of all by their names. */
+/** Creates the topics that the client may create. Returns the error code of each topic by name. */
 async function create(
   broker: BrokerContext,
   context: RequestContext,
@@ -176,7 +176,7 @@ function describeRequested(
   creations: ReadonlyMap<string, number>,
 ): Topic {
   const { name, topicId } = requested;
-  // The id counts when a client sends both: another topic may have the name by now.
+  // The id takes precedence when a client sends both id and name: another topic may have the name by now.
   if (name === null || topicId !== ZERO_UUID) {
     const topic = broker.metadata.topicById(topicId);
     if (topic !== undefined && !broker.access.allows(context, TopicRight.DESCRIBE, topic.name)) {

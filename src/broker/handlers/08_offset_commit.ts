@@ -1,6 +1,6 @@
 /**
- * OffsetCommit (8): stores positions of a group. v10: topics by id (KIP-848). Topics and partitions that do not
- * exist are refused here, each for itself; what is left goes to the group's shard.
+ * OffsetCommit (8): stores positions of a group. v10: topics by id (KIP-848). Unknown topics and partitions are
+ * rejected here individually; the rest goes to the group's shard.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -28,7 +28,7 @@ export function offsetFetchHandler(broker: BrokerContext): Handler {
       const asked = { group: singleGroup(request), requireStable, context };
       const answer = yield* waitFor(fetchGroup(broker, asked));
       const { errorCode = ErrorCode.NONE } = answer;
-      // Version 1 has no error code but those of the partitions.
+      // Version 1 has error codes only for partitions.
       if (apiVersion < 2 && errorCode !== ErrorCode.NONE) {
         return { errorCode, topics: request.topics!.map((topic) => refuseNamed(topic, errorCode)) };
       }

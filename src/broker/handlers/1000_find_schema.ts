@@ -1,4 +1,7 @@
-/** FindSchema (1000, Sluice's own): finds or registers one schema. The permissions on a topic hold for its subjects. */
+/**
+ * FindSchema (1000, Sluice's own): finds or registers one schema. The permissions on a topic also apply to its
+ * subjects.
+ */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

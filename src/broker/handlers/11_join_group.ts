@@ -1,6 +1,6 @@
 /**
- * JoinGroup (11): becomes a member of a group and waits for the rebalance that this begins. KIP-62, KIP-345, KIP-394,
- * KIP-800, KIP-814. The rules are in coordinator/group.
+ * JoinGroup (11): adds a member to a group and waits for the resulting rebalance. KIP-62, KIP-345, KIP-394, KIP-800,
+ * KIP-814. The rules are in coordinator/group.
  */
 
 import { joinGroup, type JoinGroupResponse } from "../../protocol/messages/11_join_group.ts";

@@ -1,4 +1,7 @@
-/** Heartbeat (12): tells that a member lives, and hears of rebalances. KIP-345. The rules are in coordinator/group. */
+/**
+ * Heartbeat (12): reports that a member is alive; the response signals rebalances. KIP-345. The rules are in
+ * coordinator/group.
+ */
 
 import { heartbeat, type HeartbeatResponse } from "../../protocol/messages/12_heartbeat.ts";
 import { type Handler, handler } from "../../server/handlers.ts";

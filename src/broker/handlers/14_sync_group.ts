@@ -1,6 +1,6 @@
 /**
- * SyncGroup (14): the leader hands in assignments, each member receives its own. KIP-345, KIP-559. The rules are in
- * coordinator/group.
+ * SyncGroup (14): the leader submits the assignments, and each member receives its own. KIP-345, KIP-559. The rules are
+ * in coordinator/group.
  */
 
 import { syncGroup, type SyncGroupResponse } from "../../protocol/messages/14_sync_group.ts";

@@ -1,7 +1,7 @@
 /**
- * DeleteRecords (21): raises the log start offset of partitions, so that what is below is no longer read and its
- * segments can go (KIP-107). -1 means the high watermark. The answer comes when all replicas that are alive have done
- * the same, or the time is up.
+ * DeleteRecords (21): raises the log start offset of partitions, so that earlier records are no longer read and their
+ * segments can be deleted (KIP-107). -1 means the high watermark. The response is sent when all live replicas have
+ * raised their log start offset, or on timeout.
  */
 
 import { begin, waitFor } from "../../core/work/steps.ts";
@@ -24,7 +24,7 @@ export function deleteRecordsHandler(broker: BrokerContext): Handler {
     const { timeoutMs } = request;
     const places = request.topics.flatMap((topic) => {
       const mayDelete = broker.access.allows(context, TopicRight.DELETE, topic.name);
-      // As in Kafka, the last word about a partition counts.
+      // As in Kafka, the last entry for a partition wins.
       const asked = [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()];
       return asked.map(({ partitionIndex, offset }) => ({ topic, mayDelete, partitionIndex, offset }));
     });
@@ -74,13 +74,13 @@ async function deleteBelow(
   const { tier } = partition;
   if (tier !== null && !await isGivenUpInStore(tier, target)) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   partition.raiseLogStart(target);
-  // The disk may fail while segments are taken out.
+  // The disk may fail while segments are removed.
   if (partition.log.logStartOffset < target) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   const deleted = partition.deleted(target);
   const outcome = deleted === true || await within(broker.platform.timers, timeoutMs, deleted);
   if (outcome === null) return refuse(ErrorCode.REQUEST_TIMED_OUT);
   if (!outcome) return refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  // By now a replica may be back that was not alive when all others had given this up.
+  // A replica may have come back that was down when all the others deleted these records.
   const lowWatermark = Math.max(target, tier?.startOffset ?? partition.lowWatermark);
   return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
 }

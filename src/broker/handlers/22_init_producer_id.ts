@@ -1,7 +1,7 @@
 /**
- * InitProducerId (22): gives an idempotent producer a fresh id, and a transactional one the id and epoch of its
- * transactional id, which fence the process that had them before (KIP-98). v3+: a client that goes on after an error
- * says who it was (KIP-360). Version 6 (two-phase commit, KIP-939) is not served: it is unstable in Kafka, too.
+ * InitProducerId (22): gives an idempotent producer a new id. A transactional producer gets the id and epoch of its
+ * transactional id, which fence the previous producer (KIP-98). v3+: a client that continues after an error sends its
+ * previous id and epoch (KIP-360). Version 6 (two-phase commit, KIP-939) is unsupported: it is unstable in Kafka, too.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,4 +1,7 @@
-/** OffsetForLeaderEpoch (23): where an epoch ended. Shows consumers and followers divergence (KIP-101, KIP-320). */
+/**
+ * OffsetForLeaderEpoch (23): the end offset of an epoch. Consumers and followers use it to detect divergence (KIP-101,
+ * KIP-320).
+ */
 
 import { mapSteps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,6 +1,6 @@
 /**
- * AddPartitionsToTxn (24): brings partitions into a transaction before they are written to (KIP-98). v4+ is for
- * brokers: several transactions at once, which are looked at or added to (KIP-890).
+ * AddPartitionsToTxn (24): adds partitions to a transaction before they are written to (KIP-98). v4+ is for brokers: it
+ * verifies or adds partitions for several transactions at once (KIP-890).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -66,7 +66,7 @@ export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** Answers a broker that received records of a transaction; this broker also uses it for itself. */
+/** Handles the request of a broker that received records of a transaction; this broker also calls it directly. */
 export async function addPartitionsOfBroker(
   broker: BrokerContext,
   { transactions = [] }: AddPartitionsToTxnRequest,

@@ -1,6 +1,6 @@
 /**
- * AddOffsetsToTxn (25): the offsets of a group are going to be committed in a transaction, which therefore ends in the
- * group's partition of `__consumer_offsets`, too (KIP-98).
+ * AddOffsetsToTxn (25): announces that a transaction will commit offsets of a group. The transaction must then also be
+ * ended in the group's partition of `__consumer_offsets` (KIP-98).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,6 +1,6 @@
 /**
- * EndTxn (26): commits or aborts a transaction (KIP-98). The answer comes when that is decided for good; the markers
- * for its partitions follow. v5+: the next transaction has another epoch, which the answer tells (KIP-890).
+ * EndTxn (26): commits or aborts a transaction (KIP-98). The response is sent when the decision is final; the markers
+ * for the partitions follow. v5+: the next transaction has a new epoch, which the response contains (KIP-890).
  */
 
 import { EPOCH_PER_TRANSACTION } from "../../coordinator/transaction/transitions.ts";

@@ -1,7 +1,7 @@
 /**
- * WriteTxnMarkers (27): a transaction coordinator ends transactions in the partitions that are led here (KIP-98). The
- * answer comes when every replica in sync has the markers. v2+: the transaction's version, by which a leader knows a
- * late marker of an earlier transaction (KIP-1228).
+ * WriteTxnMarkers (27): a transaction coordinator ends transactions in the partitions that this broker leads (KIP-98).
+ * The response is sent when every in-sync replica has the markers. v2+: the transaction's version, which lets a leader
+ * detect a late marker of an earlier transaction (KIP-1228).
  */
 
 import { begin, type Steps } from "../../core/work/steps.ts";
@@ -72,7 +72,10 @@ function toCoordinator(errorCode: number): number {
   }
 }
 
-/** Ends a transaction in one partition. Resolves with an error code when the marker is replicated or will not be. */
+/**
+ * Ends a transaction in one partition. Resolves with an error code when the marker is replicated or its replication has
+ * failed.
+ */
 async function writeOne(
   broker: BrokerContext,
   partition: Partition | number,

@@ -1,7 +1,7 @@
 /**
  * TxnOffsetCommit (28): stores positions of a group that take effect with a transaction (KIP-98). v3+: as a member of
- * the group (KIP-447). v5+: the broker adds the group's partition to the transaction, before that it has to be in it
- * already (KIP-890). v6+: topics by id (KIP-1319).
+ * the group (KIP-447). v5+: the broker adds the group's partition to the transaction; in earlier versions the partition
+ * must already be in the transaction (KIP-890). v6+: topics by id (KIP-1319).
  */
 
 import { appendErrorToResponse } from "../../coordinator/append_error.ts";
@@ -87,7 +87,7 @@ async function admit(
   return typeof answer === "number" ? toClient(answer, apiVersion) : answer;
 }
 
-/** Maps the coordinator's errors for older clients, which give up at those that they do not know. */
+/** Maps the coordinator's errors for older clients, which give up on unknown error codes. */
 function toClient(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:

@@ -1,8 +1,8 @@
 /**
  * AlterReplicaLogDirs (34), versions 1 and 2: moves replicas of this broker to other log directories (KIP-113). The
- * answer says that a move has begun; DescribeLogDirs shows the copy as a future replica until it takes the old one's
- * place. A replica that is not here yet will be created where it was asked for, and is answered as not available.
- * With Sluice's own field an operator accepts the loss of the records that replicas lack.
+ * response means that a move has begun; DescribeLogDirs shows the copy as a future replica until it replaces the old
+ * replica. A replica that is not on this broker yet is reported as not available, and will be created in the requested
+ * directory. Sluice's own field lets an operator accept the loss of the records that replicas lack.
  */
 
 import { DiskError } from "../../platform/disk.ts";

@@ -96,7 +96,7 @@ function describe(partition: Partition) {
   };
 }
 
-/** The copy of a replica that is on its way to another directory (KIP-113). */
+/** The copy of a replica that is moving to another directory (KIP-113). */
 function describeFuture(partitionIndex: number, { log, offsetLag }: FutureReplica): Described {
   return { partitionIndex, partitionSize: log.sizeBytes, offsetLag, isFutureKey: true };
 }

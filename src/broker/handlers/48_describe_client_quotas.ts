@@ -30,7 +30,10 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
   }, { needs: access.onCluster(ClusterRight.DESCRIBE_CONFIGS) });
 }
 
-/** Entities in Kafka's order: that of its map of all of them, or of the maps that it finds those of a filter with. */
+/**
+ * Entities in Kafka's order: the order of Kafka's map of all entities, or of the maps in which Kafka looks up the
+ * matches of a filter.
+ */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);
   const byType = [...components].sort((a, b) => a.entityType < b.entityType ? -1 : 1);

@@ -1,6 +1,7 @@
 /**
- * FetchSnapshot (59) for followers: the producers that wrote before the offset at which a replica begins. The snapshot
- * is always answered whole. Kafka's brokers do not serve this API, so only Sluice's own clients find it listed.
+ * FetchSnapshot (59) for followers: the producers that wrote before the offset at which a replica begins. The response
+ * always contains the whole snapshot. Kafka's brokers do not serve this API, so it is advertised only to Sluice's own
+ * clients.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -46,7 +46,7 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** A client inside this process passes the addresses on, and an address in memory means nothing to others. */
+/** A client inside this process passes the addresses on, and an in-memory address is useless to others. */
 function shownAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
   const { local, listener } = context.connection;
   const registered = local.host === MEMORY_HOST ? broker.metadata.endpoint(id, listener) : null;

@@ -23,7 +23,7 @@ export function describeProducersHandler(broker: BrokerContext): Handler {
         const partition = !isValidTopicName(name)
           ? ErrorCode.INVALID_TOPIC_EXCEPTION
           : broker.access.allows(context, TopicRight.READ, name)
-          // Followers answer too, because tools that look for hanging transactions may ask for a certain replica.
+          // Followers respond too, because tools that look for hanging transactions may request a specific replica.
           ? broker.replicas.find(name, partitionIndex) ?? broker.replicas.leaderOf(name, partitionIndex)
           : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
         if (typeof partition === "number") {

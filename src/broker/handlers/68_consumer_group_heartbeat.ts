@@ -19,7 +19,7 @@ import { groupRequestContext } from "../groups/request_context.ts";
 import { matchTopics } from "../groups/topic_patterns.ts";
 
 const LEAVING_EPOCH = -1;
-/** From this version on members make up their ids (KIP-1082). */
+/** From this version on, members generate their own ids (KIP-1082). */
 const OWN_ID_FROM = 1;
 
 export function consumerGroupHeartbeatHandler(broker: BrokerContext): Handler {

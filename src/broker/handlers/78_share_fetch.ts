@@ -63,7 +63,7 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
     const session = epoch === OPEN_EPOCH
       ? sessions.open(groupId!, memberId!, context.connection)
       : sessions.advance(groupId!, memberId!, epoch);
-    // The client would ask again at once.
+    // The client would retry immediately.
     if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await pause(broker, request, context);
     if (typeof session === "number") return refused(failure(session));
     const asked = { request, context, session };
@@ -128,7 +128,7 @@ function updateSession({ metadata }: BrokerContext, { request, session: { partit
   return !hasGrown || [...partitions.values()].filter(isUnknown).length <= MAX_UNKNOWN_PARTITIONS;
 }
 
-/** The results for the partitions that have records or an error, or are owed to the client. */
+/** The results for the partitions that have records or an error, or that must still be reported to the client. */
 async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]> {
   const { request, context, session } = asked;
   const limits = limitsOf(broker, asked);
@@ -139,7 +139,7 @@ async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]
     partition.isOwed = isFailed;
   };
   const shares = new Map<LedShare, SessionPartition>();
-  // Each request begins with another partition, so that a full one does not keep the others waiting.
+  // Each request starts with a different partition, so that a full partition does not starve the others.
   const all = [...session.partitions.values()];
   const first = request.shareSessionEpoch % Math.max(1, all.length);
   for (const partition of [...all.slice(first), ...all.slice(0, first)]) {

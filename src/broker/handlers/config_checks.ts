@@ -23,14 +23,14 @@ import type { BrokerContext } from "../context.ts";
 
 const BROKER = 4;
 
-/** The request as one of configs; null when it is about something else. */
+/** The request as a config request; null for other requests. */
 export function configsRequest(api: Api, request: unknown): AlterRequest | null {
   return api.key === alterConfigs.key || api.key === incrementalAlterConfigs.key
     ? request as AlterRequest
     : null;
 }
 
-/** Answers for its loggers and for refused resources, and forwards the others with `ask`. */
+/** Handles this broker's loggers and the rejected resources locally, and forwards the other resources with `ask`. */
 export async function checkedConfigs(
   broker: BrokerContext,
   { request, context }: { readonly request: AlterRequest; readonly context: RequestContext },
@@ -60,7 +60,7 @@ async function configRefusal(
   return errorMessage === null ? null : { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
 }
 
-/** This broker's own configs as the request leaves them; null where they cannot be. */
+/** This broker's own configs after the request is applied; null when the result is invalid. */
 function settingsAfter(
   { config }: BrokerContext,
   { configs }: AlteredResource,
@@ -68,7 +68,7 @@ function settingsAfter(
   const changes = configs.flatMap((one) =>
     "configOperation" in one ? [{ name: one.name, operation: one.configOperation, value: one.value }] : []
   );
-  // AlterConfigs replaces all that was set.
+  // AlterConfigs replaces all existing configs.
   if (changes.length < configs.length) return new Map(configs.map(({ name, value }) => [name, value ?? ""]));
   const altered = applyChanges("broker", config.overrides, changes);
   return altered.ok ? altered.settings : null;

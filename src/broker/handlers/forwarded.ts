@@ -15,7 +15,7 @@ import { forwardToController } from "../controller_link/forwarding.ts";
 import { checkedConfigs, configsRequest } from "./config_checks.ts";
 import { joined, partsOf, withinReach } from "../controller_link/request_parts.ts";
 
-/** In the words of the controller. */
+/** The same wording as the controller's error. */
 const TOO_MANY = {
   errorCode: ErrorCode.POLICY_VIOLATION,
   errorMessage: "Excessively large number of partitions per request.",
@@ -30,7 +30,7 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
   };
   const forward = <A extends Api>(api: A): Handler =>
     handler(api, async (request, context) => {
-      // Others may hold bytes that are gone after a wait.
+      // Other requests may reference bytes that are invalid after a wait.
       const configs = configsRequest(api, request);
       if (configs !== null) {
         const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
@@ -45,7 +45,7 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
         if (answers.length > 0) {
           // Requests of other clients are applied after this part, not after all parts.
           await broker.metadata.whenCaughtUp();
-          // The controller may be in this process: all that happens between two waits is one turn of the loop.
+          // The controller may be in this process: all work between two waits runs in one event loop turn.
           await broker.platform.timers.yield();
         }
         answers.push(await ask(broker, api, part, context));

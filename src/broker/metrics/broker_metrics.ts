@@ -18,18 +18,18 @@ import type { BrokerCounters } from "../../metrics/traffic.ts";
 /** How many partitions of a group are read before other requests are served. */
 const PARTITIONS_AT_ONCE = 32;
 
-/** The end offset of a partition without a replica here, from its leader. */
+/** The end offset of a partition that has no local replica, as reported by its leader. */
 export interface RemoteEnd {
   readonly startOffset: number;
   readonly highWatermark: number;
-  /** Since when the record at `offset` can be read, in Unix milliseconds; null when not known. */
+  /** The time when the record at `offset` became readable, in Unix milliseconds; null when unknown. */
   readableSince(offset: number): number | null;
 }
 
 export class BrokerMetrics {
   readonly broker: BrokerContext;
   readonly #history: EndOffsetHistory;
-  /** Finds the end of partitions that are not here. */
+  /** Finds the end offset of partitions that have no local replica. */
   remoteEnd: (topic: string, partition: number) => RemoteEnd | undefined = () => undefined;
 
   constructor(broker: BrokerContext) {
@@ -37,7 +37,7 @@ export class BrokerMetrics {
     this.#history = new EndOffsetHistory(broker.platform.clock.wallMs());
   }
 
-  /** Notes how far partitions are now; to be called once a second or so. */
+  /** Samples the progress of the partitions; call it about once a second. */
   look(): void {
     this.#history.look(this.broker.replicas.partitions(), this.broker.platform.clock.wallMs());
   }
@@ -71,7 +71,7 @@ export class BrokerMetrics {
   /** The groups that this broker coordinates; yields null now and then during long work. */
   *groups(): Generator<CoordinatedGroup | null> {
     const nowMs = this.broker.platform.clock.wallMs();
-    // Shards come and go while others are walked.
+    // Shards may be added or removed during the iteration.
     for (const runner of [...this.broker.groups.shards]) {
       if (!runner.isLoaded) continue;
       for (const { group, offsets } of runner.shard.summaries()) {
@@ -89,7 +89,7 @@ export class BrokerMetrics {
     return this.directories().map((one) => ({ ...one, logBytes: logBytes.get(one.path) ?? 0 }));
   }
 
-  /** The log directories; the space is missing when the disk does not answer. */
+  /** The log directories; the space is missing when the disk does not respond. */
   directories(): Omit<DiskSample, "logBytes">[] {
     const { replicas, diskGuard, platform } = this.broker;
     const offline = replicas.logs.directoriesWithFailures;
@@ -132,7 +132,10 @@ export class BrokerMetrics {
     return Math.max(0, this.broker.platform.clock.wallMs() - this.#openSince(partition, producer)) / 1000;
   }
 
-  /** Since when a producer's transaction is open in a partition. The timestamps of its records are no evidence. */
+  /**
+   * The time when a producer's transaction was opened in a partition. The timestamps of its records are unreliable for
+   * this.
+   */
   #openSince(partition: Partition, { currentTxnFirstOffset, lastTimestampMs }: ProducerEntry): number {
     return this.#history.readableSince(partition, currentTxnFirstOffset) ?? lastTimestampMs;
   }

@@ -1,4 +1,4 @@
-/** The metrics of a broker as a whole. Each is a row that reads its value where the broker has it. */
+/** The broker-wide metrics. Each metric is a row that reads its value directly from the broker. */
 
 import { isOpen } from "../../coordinator/transaction/transitions.ts";
 import { counter, gauge, type Metrics } from "../../metrics/catalog.ts";
@@ -12,7 +12,7 @@ export interface BrokerView {
   /** Null on a node that is only a controller, which reports zeros. */
   readonly broker: BrokerContext | null;
   readonly metrics: BrokerMetrics | null;
-  /** Of all partitions of the broker. */
+  /** The totals over all partitions of the broker. */
   readonly totals: PartitionTotals;
   readonly transactions: ReturnType<typeof countTransactions>;
 }

@@ -5,7 +5,7 @@
 
 import { partitionPoint } from "../../core/collections/lists.ts";
 
-/** How many moments of a partition are kept; older ones are merged, so that they reach far back. */
+/** The number of samples kept for a partition; older samples are merged, so that the history reaches far back. */
 const CAPACITY = 128;
 
 /** A partition whose high watermark is recorded. */
@@ -13,7 +13,7 @@ export interface Followed {
   readonly highWatermark: number;
 }
 
-/** Between two moments the end moved from the one before to `endOffset`. */
+/** Between two samples, the end offset moved from its previous value to `endOffset`. */
 interface Moved {
   readonly endOffset: number;
   readonly fromMs: number;
@@ -21,7 +21,7 @@ interface Moved {
 }
 
 interface History {
-  /** The first offset that something is known of. */
+  /** The first offset that the history covers. */
   startOffset: number;
   moves: Moved[];
 }
@@ -41,14 +41,16 @@ export class EndOffsetHistory {
     this.#lookedMs = nowMs;
   }
 
-  /** Since when the record at `offset` can be read, about; null when it came before all that is known. */
+  /**
+   * The approximate time when the record at `offset` became readable; null when the record is older than the history.
+   */
   readableSince(partition: Followed, offset: number): number | null {
     const history = this.#histories.get(partition);
     if (history === undefined || offset < history.startOffset) return null;
     const { moves, startOffset } = history;
     const before = partitionPoint(moves.length, (index) => moves[index]!.endOffset <= offset);
     const move = moves[before];
-    // It came after the last look.
+    // The record arrived after the last sample.
     if (move === undefined) return this.#lookedMs;
     const from = before === 0 ? startOffset : moves[before - 1]!.endOffset;
     const share = (offset - from) / (move.endOffset - from);
@@ -65,7 +67,7 @@ export class EndOffsetHistory {
     const end = history.moves.at(-1)?.endOffset ?? history.startOffset;
     if (highWatermark === end) return;
     if (highWatermark < end) {
-      // The log was cut: the history is about other records.
+      // The log was truncated, so the history describes other records.
       history.startOffset = highWatermark;
       history.moves = [];
       return;
@@ -75,7 +77,7 @@ export class EndOffsetHistory {
   }
 }
 
-/** Two neighbours become one in the older half. */
+/** Merges pairs of neighbouring entries in the older half. */
 function merged(moves: readonly Moved[]): Moved[] {
   const half = CAPACITY / 2;
   const older: Moved[] = [];

@@ -11,7 +11,7 @@ import type { BrokerMetrics } from "./broker_metrics.ts";
 export interface ReplicaSample extends PartitionSample {
   readonly replica: Partition;
   readonly metrics: BrokerMetrics;
-  /** Its part in remote storage; null on followers, and without remote storage. */
+  /** The replica's data in remote storage; null on followers, and without remote storage. */
   readonly remote: PartitionTier["sample"] | null;
 }
 

@@ -1,4 +1,4 @@
-/** How busy each partition is: what went in and out of it in the last minute or two. */
+/** The throughput of each partition: its bytes in and out in the last minute or two. */
 
 import { every } from "../../platform/time/every.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
@@ -19,7 +19,7 @@ function bytesOf({ traffic }: Partition): number {
 export class PartitionRates {
   readonly #clock: Clock;
   readonly #partitions: () => Iterable<Partition>;
-  /** The last two, the older one first. */
+  /** The last two samples, the older one first. */
   #samples: readonly Sample[];
   readonly #timer: Timer;
 
@@ -39,7 +39,7 @@ export class PartitionRates {
     this.#timer.cancel();
   }
 
-  /** Bytes a second, whichever way they go. */
+  /** Bytes per second, in both directions. */
   of(partition: Partition): number {
     const [{ atMs, bytes }] = this.#samples as readonly [Sample];
     const seconds = Math.max(1, (this.#clock.monotonicMs() - atMs) / 1000);

@@ -24,7 +24,7 @@ const FIRST_ZSTD_VERSION = 7;
 const ZSTD = 4;
 const FROM_PRODUCER = { fromProducer: true };
 
-/** A batch on its way into a partition that is led here. */
+/** A batch that is about to be appended to a partition that this broker leads. */
 export interface Offer {
   readonly broker: BrokerContext;
   readonly attempt: Attempt;
@@ -48,7 +48,10 @@ export interface Refusal {
   readonly message: string | null;
 }
 
-/** Null lets the batch go on. A promise ends the steps: the batch is prepared while other requests are served. */
+/**
+ * Null passes the batch to the next step. A promise ends the steps: the batch is prepared while other requests are
+ * served.
+ */
 export type Verdict = Refusal | AppendRefused | Promise<Prepared> | null;
 type Step = (offer: Offer) => Verdict;
 
@@ -113,7 +116,7 @@ function checkForm({ records, attempt: { request, context } }: Offer): Verdict {
   if (records.length === 0) return refuse(ErrorCode.INVALID_RECORD, "missing record batch");
   const batch = new BatchCursor(records);
   if (!batch.next()) {
-    // The log names other faults. A truncated batch is no corruption that a retry could fix.
+    // The log reports other faults. A truncated batch is not a corruption that a retry could fix.
     return batch.fault === "truncated" ? refuse(ErrorCode.INVALID_RECORD, "incomplete record batch") : null;
   }
   if (batch.nextAt < records.length) {

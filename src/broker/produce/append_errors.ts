@@ -1,4 +1,4 @@
-/** The Kafka error code of each way the log can refuse an append. */
+/** Maps each reason for which the log can reject an append to a Kafka error code. */
 
 import type { AppendError } from "../../log/append/append_result.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

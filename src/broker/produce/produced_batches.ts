@@ -104,7 +104,7 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
   const { steps, rechecks } = offer.partition.settings.admission;
   if (prepared !== undefined) {
     if ("error" in prepared) return prepared;
-    // The bytes of the request may be gone with the connection.
+    // The bytes of the request may have been released with the connection.
     offer.records = prepared.records;
     offer.checked = prepared.checked;
   }

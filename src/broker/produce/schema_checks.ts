@@ -35,7 +35,10 @@ export class SchemaChecks {
     this.#work = { loop, what: "checking schemas" };
   }
 
-  /** Why a valid batch may not be stored; null when it may. `bytes` must not change meanwhile. */
+  /**
+   * The reason why a valid batch may not be stored; null when it may be stored. `bytes` must not change during the
+   * check.
+   */
   async check(bytes: Uint8Array, place: CheckedTopic): Promise<AppendRefused | null> {
     const batch = new BatchCursor(bytes);
     batch.next();

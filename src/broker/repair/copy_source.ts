@@ -1,6 +1,6 @@
 /**
- * Finds copies of missing batches on the other replicas, and decides when there is none. Only the leader decides that,
- * after every replica has answered and the store was consulted; followers copy its decision.
+ * Finds copies of missing batches on the other replicas, and decides when no copy exists. Only the leader makes that
+ * decision, after every replica has responded and remote storage was checked; followers copy the decision.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
@@ -14,16 +14,16 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 
 const STORE = "remote storage";
 
-/** What one replica has at the first offsets of a range, up to `to`. */
+/** The data that one replica has at the first offsets of a range, up to `to`. */
 type Holding =
   | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
-  /** Its log has no batch there, and it knows of no damage. */
+  /** The replica's log has no batch at these offsets, and the replica knows of no damage. */
   | { readonly kind: "gap"; readonly to: number }
   | { readonly kind: "placeholder"; readonly to: number }
-  /** It is damaged too, has another history, or its log does not reach there. */
+  /** The replica is damaged too, has a different history, or its log does not cover these offsets. */
   | { readonly kind: "nothing"; readonly to: number };
 
-/** The best that the replicas have for the first offsets of a range. */
+/** The best copy that the replicas have for the first offsets of a range. */
 export async function findCopy(
   others: Pick<OtherReplicas, "of" | "ask">,
   partition: Partition,
@@ -55,7 +55,7 @@ export async function findCopy(
   return { kind: isEveryoneHeard && isStoreHeard || log.integrity.isLossAccepted ? "lost" : "unknown", to };
 }
 
-/** A segment that is missing as a whole is not fetched: consumers read it from the store. */
+/** A segment that is completely missing is not fetched: consumers read it from remote storage. */
 async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy> {
   const { log, tier } = partition;
   const { segments, logStartOffset, copiedTo } = log;
@@ -77,7 +77,7 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy
     if (held.kind === "gap") return noRecords(held.to, STORE);
     if (held.kind === "placeholder") return { kind: "lost", to: held.to };
   } catch (error) {
-    // The tier reports a damaged object, and the next attempt asks again.
+    // The tier reports a damaged object, and the next attempt retries the read.
     if (!(error instanceof StoreError)) throw error;
   }
   return { kind: log.integrity.isLossAccepted ? "lost" : "unknown", to };

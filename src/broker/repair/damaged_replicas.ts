@@ -1,8 +1,8 @@
 /**
- * Looks after replicas that are damaged, short or offline, until they are whole. Such a replica is reported to the
- * controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858), which takes it out of the ISR and lets
- * another one lead. The last replica in sync stays, and serves what it has. Either is repaired from all the others.
- * Kafka leaves this to the operator.
+ * Manages replicas that are damaged, short or offline, until they are repaired. Such a replica is reported to the
+ * controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858). The controller then removes it from the
+ * ISR and lets another replica lead. The last in-sync replica stays, and serves the records that it has. In both cases
+ * the replica is repaired from all the others. Kafka leaves this to the operator.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -27,7 +27,7 @@ export interface DamagedReplicasParts extends Pick<Platform, "clock" | "timers">
   readonly others: Pick<OtherReplicas, "of" | "ask">;
   /** Whether a broker can be reached, as far as is known. */
   readonly isAlive: (id: NodeId) => boolean;
-  /** The answers of {@link DamagedReplicas.isLost} and {@link DamagedReplicas.mayFollow} may have changed. */
+  /** The results of {@link DamagedReplicas.isLost} and {@link DamagedReplicas.mayFollow} may have changed. */
   readonly onChanged: (partition: Partition) => void;
 }
 
@@ -37,14 +37,14 @@ export interface MissingRecords extends OffsetRange {
   readonly isLost: boolean;
 }
 
-/** The pause after an attempt that has not ended the trouble; it doubles each time. */
+/** The back-off after an attempt that did not fix the problem; it doubles each time. */
 const FIRST_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 2_000;
 /** The interval of attempts to open an offline log. */
 const REOPEN_MS = 2_000;
-/** How long the directory of an open log may be away before the log begins anew. */
+/** How long the directory of an open log may be missing before the log starts again from scratch. */
 const ABSENT_MS = 60_000;
-/** A repair reads and writes whole segments; a check of the end costs one small request as a rule. */
+/** A repair reads and writes whole segments; an end check usually costs one small request. */
 const REPAIRS_AT_ONCE = 2;
 const END_CHECKS_AT_ONCE = 64;
 
@@ -52,7 +52,7 @@ const END_CHECKS_AT_ONCE = 64;
 interface Care {
   /** Ends the pause between two attempts. */
   wake: () => void;
-  /** When its log was first seen offline, and last opened in vain; monotonic milliseconds. */
+  /** When the log was first seen offline, and when it last failed to open; monotonic milliseconds. */
   offlineSinceMs: number | null;
   triedMs: number;
   /** The last logged failure. */
@@ -69,7 +69,7 @@ export class DamagedReplicas {
     this.#parts = parts;
   }
 
-  /** Whether the controller should take a replica for lost. */
+  /** Whether the controller should treat a replica as lost. */
   isLost(partition: Partition): boolean {
     if (!this.#cares.has(partition)) return false;
     const { state, localId, log } = partition;
@@ -81,14 +81,14 @@ export class DamagedReplicas {
     return isHeld || directoryOf(state, localId) === LOST_DIRECTORY;
   }
 
-  /** Whether a follower may fetch: a damaged one must not catch up and join the ISR before it counts as lost. */
+  /** Whether a follower may fetch: a damaged follower must not catch up and join the ISR before it counts as lost. */
   mayFollow({ log, state, localId, isPaused }: Partition): boolean {
     if (isPaused) return false;
     return !log.integrity.needsRepair || state.isr.includes(localId) ||
       directoryOf(state, localId) === LOST_DIRECTORY;
   }
 
-  /** A partition has another role, or its log is damaged or offline. Does nothing for one that is whole. */
+  /** Called when a partition has a new role, or its log is damaged or offline. Does nothing for an intact partition. */
   look(partition: Partition): void {
     if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
     const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null };
@@ -96,7 +96,7 @@ export class DamagedReplicas {
     void this.#run(partition, care);
   }
 
-  /** Ends all pauses: a broker with a copy may have come, or this one stops. */
+  /** Ends all back-offs, because a broker with a copy may have come up, or this broker is stopping. */
   wake(): void {
     for (const care of this.#cares.values()) care.wake();
   }
@@ -117,7 +117,7 @@ export class DamagedReplicas {
 
   #needsCare({ closed, log, awaitsEndCheck }: Partition): boolean {
     if (closed) return false;
-    // A disk that has failed altogether is for others to report.
+    // Other code reports a disk that has failed completely.
     if (log.offline !== null) return this.#parts.logs.mayReopen(log);
     return awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
   }
@@ -191,7 +191,10 @@ export class DamagedReplicas {
   }
 }
 
-/** Gives up the segments up to the last missing one that the store has: consumers read them from there. */
+/**
+ * Drops the local segments up to the last missing segment that remote storage has: consumers read them from remote
+ * storage.
+ */
 function leaveToStore(log: PartitionLog): void {
   const last = log.segments.list.findLast((segment) =>
     segment.sizeBytes === 0 && segment.baseOffset < log.copiedTo &&
@@ -207,7 +210,7 @@ function missingRecords({ integrity, isShort, logEndOffset }: PartitionLog): Mis
   return isShort ? [...inside, { from: logEndOffset, to: integrity.expectedEnd, isLost: false }] : inside;
 }
 
-/** The same for reports: a leader also names the offsets that its remote storage has lost. */
+/** The missing offsets for reports: a leader also lists the offsets that its remote storage has lost. */
 export function reportedMissing({ log, tier }: Partition): MissingRecords[] {
   const local = missingRecords(log);
   return tier === null ? local : [...tier.missing.map((range) => ({ ...range, isLost: true })), ...local];

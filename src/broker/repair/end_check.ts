@@ -1,7 +1,7 @@
 /**
- * A replica that is elected and may have lost its last records first takes them from the other replicas. Otherwise
- * those would truncate their logs to its end, and the last copies would go (the unclean recovery of KIP-966, done by
- * the elected replica).
+ * An elected replica that may have lost its last records first copies them from the other replicas. Otherwise the other
+ * replicas would truncate their logs to its end, and the last copies would be lost (the unclean recovery of KIP-966,
+ * done by the elected replica).
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -20,8 +20,9 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
- * Asks every live replica once. A log that is known to be short waits for the others too, or for an operator; then the
- * offsets that nobody has become a range for the repair, so that no other records get them. Throws DiskError.
+ * Queries every live replica once. A log that is known to be short also waits for the other replicas, or for an
+ * operator. The offsets that no replica has then become a range to repair, so that they are not assigned to other
+ * records. Throws DiskError.
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
@@ -61,13 +62,16 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   return otherEpoch > ownEpoch && common > 0 ? common : null;
 }
 
-/** The epoch that a log was in when all its records were deleted; -1 for other logs, and when it is not known. */
+/** The epoch of a log at the time when all its records were deleted; -1 for other logs, and when unknown. */
 function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
   const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
   return isEmptied && epochs.latestEpoch < leaderEpoch ? epochs.latestEpoch : -1;
 }
 
-/** Copies what another replica has beyond this one. False when that was interrupted. Throws DiskError. */
+/**
+ * Copies the records that another replica has beyond the end of this log. False when the copy was interrupted. Throws
+ * DiskError.
+ */
 async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswer): Promise<boolean> {
   const { log } = partition;
   const isWanted = () => partition.awaitsEndCheck && !log.isBusy;
@@ -89,7 +93,7 @@ async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswe
   return await log.flush();
 }
 
-/** Continues the log with the answer for `offset`. False when the log did not take it. */
+/** Continues the log with the response for `offset`. False when the log did not accept it. */
 async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: number): Promise<boolean> {
   const { batches, missingTo } = answer;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;

@@ -1,4 +1,7 @@
-/** Asks the other replicas of a partition what they have at an offset, and compares their history with this one. */
+/**
+ * Queries the other replicas of a partition for their data at an offset, and compares their history with the local
+ * history.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -14,7 +17,7 @@ import type { Peers } from "../peers.ts";
 
 /** Kafka lets a request with this id read from followers too, up to their high watermark. */
 const DEBUGGING_REPLICA_ID = -2;
-/** The timeouts for an answer without records, which a new leader waits for, and for one with records. */
+/** The timeouts for a response without records, which a new leader waits for, and for a response with records. */
 const PROBE_TIMEOUT_MS = 2_000;
 const COPY_TIMEOUT_MS = 15_000;
 
@@ -24,14 +27,14 @@ export interface History {
   readonly logEndOffset: number;
 }
 
-/** The answer of a replica. */
+/** The response of a replica. */
 export interface ReplicaAnswer extends History {
   readonly id: NodeId;
   readonly logStartOffset: number;
   readonly highWatermark: number;
-  /** The end of the records that it lacks at the offset; -1 when it does not. */
+  /** The end of the range that the replica lacks at the offset; -1 when it lacks nothing there. */
   readonly missingTo: number;
-  /** Whole batches with right checksums. */
+  /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
 }
 
@@ -57,7 +60,7 @@ export class OtherReplicas {
     );
   }
 
-  /** Null when the replica cannot tell now. With `maxBytes` 0 the answer has no batches. */
+  /** Null when the replica cannot provide a result now. With `maxBytes` 0 the response has no batches. */
   async ask(
     partition: Partition,
     id: NodeId,
@@ -85,7 +88,7 @@ export class OtherReplicas {
       const { logStartOffset, highWatermark } = data;
       return {
         ...{ id, logStartOffset, highWatermark, missingTo: response.missingTo },
-        // Kafka and older releases tell neither.
+        // Kafka and older releases report neither value.
         logEndOffset: Math.max(response.logEndOffset, highWatermark),
         epochs: response.epochs ?? [],
         batches: soundBatches(data.records ?? new Uint8Array(0)),
@@ -114,7 +117,7 @@ export function lastEpochOf({ epochs, logEndOffset }: History): number {
 }
 
 /**
- * The offset below which two logs are the same, because both have the record before it from the same leader (KIP-101);
+ * The offset below which two logs are identical, because both have the preceding record from the same leader (KIP-101);
  * 0 when they share no record.
  */
 export function commonEnd(one: History, other: History): number {

@@ -1,6 +1,7 @@
 /**
- * Answers the Fetch of a damaged replica (`isRepair`). Any replica serves it, in any role and up to its log end offset,
- * and tells its leader epochs, so that the sender can verify that the batches are of its own history.
+ * Handles the Fetch of a damaged replica (`isRepair`). Any replica serves it, in any role and up to its log end offset.
+ * The response includes the replica's leader epochs, so that the sender can verify that the batches belong to its own
+ * history.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -13,7 +14,7 @@ import type { BrokerContext } from "../context.ts";
 /** The most bytes in a response, beyond its first batch. */
 export const REPAIR_BYTES = 2 * 1024 * 1024;
 
-/** Reads the first partition of the request. An error means that the sender should ask again. */
+/** Reads the first partition of the request. An error means that the sender should retry. */
 export async function answerRepair(
   { access, replicas }: BrokerContext,
   request: FetchRequest,

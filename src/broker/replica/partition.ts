@@ -1,9 +1,9 @@
 /**
- * One partition with a replica on this broker: its log, leader, replicas in sync and high watermark, up to which
+ * One partition with a replica on this broker: its log, leader, in-sync replicas and high watermark, up to which
  * consumers may read and acks=all is confirmed. A leader with followers has a {@link LeaderState}; a single replica has
- * none. A follower gets its records from the fetcher of its leader, which also truncates the log where it differs.
- * While a log is being truncated, or its end may be missing records that other replicas have, this broker does not act
- * as leader, even if the metadata says so.
+ * none. A follower gets its records from the fetcher for its leader, which also truncates the log where it diverges.
+ * This broker does not act as leader, even if the metadata says so, while the log is being truncated or its end may
+ * lack records that other replicas have.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -108,7 +108,7 @@ export class Partition {
     return this.#context.nodeId;
   }
 
-  /** Whether this broker leads it, and its log is not being truncated. */
+  /** Whether this broker leads the partition, and its log is not being truncated. */
   get isLeader(): boolean {
     return this.#isLeader;
   }
@@ -354,7 +354,7 @@ export class Partition {
     if (this.#isLeader) this.#advance();
   }
 
-  /** Where the latest epoch at or before `epoch` ended, as far as this log knows (KIP-279). */
+  /** The end of the latest epoch at or before `epoch`, according to this log (KIP-279). */
   endOfEpoch(epoch: number): EpochEnd {
     if (epoch === this.leaderEpoch) return { epoch, endOffset: this.log.logEndOffset };
     return this.log.epochs.endOffsetFor(epoch, this.log.logEndOffset);
@@ -428,7 +428,7 @@ export class Partition {
     await this.cut(task);
   }
 
-  /** The end of the log was compared with these replicas; the others did not answer. */
+  /** The end of the log was compared with these replicas; the others did not respond. */
   onEndChecked(compared: readonly NodeId[]): void {
     const ahead = this.#ahead;
     if (ahead !== null && !compared.includes(ahead.id) && this.#context.clock.monotonicMs() < ahead.untilMs) {
@@ -491,7 +491,7 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // A follower's records count only once they are flushed, and no other code may trigger that flush.
+    // A follower's records count only once they are flushed, and possibly no other code triggers that flush.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 

@@ -18,7 +18,7 @@ export interface PartitionIdentity {
 /** The settings of its topic. */
 export interface PartitionSettings {
   readonly minInSyncReplicas: number;
-  /** The steps that the batches of producers pass. */
+  /** The steps that producer batches pass before the append. */
   readonly admission: Admission;
   /** The sides on which its replication is throttled while it is out of sync (KIP-73). */
   readonly throttled: ThrottledSides;

@@ -62,7 +62,7 @@ export interface ReplicaEvents {
   readonly onMoved: (partition: Partition) => void;
 }
 
-/** A topic with its resolved configs and the partitions of it that are here. */
+/** A topic with its resolved configs and its partitions on this broker. */
 interface HostedTopic {
   readonly id: Uuid;
   readonly name: string;
@@ -157,7 +157,7 @@ export class ReplicaManager {
     return this.logs.retention.clock;
   }
 
-  /** The partition of a log; undefined when none uses it yet. */
+  /** The partition that uses a log; undefined when no partition uses it yet. */
   using(log: PartitionLog): Partition | undefined {
     const name = parsePartitionDirectoryName(log.name);
     const partition = name === null ? undefined : this.find(name.topic, name.partition);

@@ -31,7 +31,7 @@ export class FetchRequests {
   #epoch = INITIAL_EPOCH;
   /** How many requests there have been. */
   #count = 0;
-  /** Partitions the leader does not know as they are. */
+  /** Partitions whose current state the leader does not know. */
   readonly #changed = new Set<FollowedPartition>();
   /** Partitions that the leader knows and should forget, by {@link keyOf}. */
   readonly #forgotten = new Map<string, FollowedPartition>();
@@ -41,7 +41,7 @@ export class FetchRequests {
     this.#maxBytes = maxBytes;
   }
 
-  /** Whether the next request has news for the leader. */
+  /** Whether the next request has changes for the leader. */
   get hasNews(): boolean {
     return this.#changed.size > 0;
   }
@@ -61,7 +61,7 @@ export class FetchRequests {
     this.#changed.add(one);
   }
 
-  /** The partition is not to be fetched for now, or any more. */
+  /** The partition must not be fetched, temporarily or permanently. */
   onUnready(one: FollowedPartition): void {
     this.#changed.delete(one);
     if (one.sentOffset < 0) return;
@@ -80,7 +80,9 @@ export class FetchRequests {
     }
   }
 
-  /** The leader has answered with this session; 0 when it keeps none, so that every request is a whole one. */
+  /**
+   * The leader has responded with this session id; 0 when it keeps no session, so that every request is a full fetch.
+   */
   onAnswer(sessionId: number, ready: () => Iterable<FollowedPartition>): void {
     const isNew = sessionId !== this.#sessionId;
     this.#sessionId = sessionId;
@@ -88,7 +90,7 @@ export class FetchRequests {
     else if (isNew) this.#epoch = 1;
   }
 
-  /** The next request's part of the session. */
+  /** The session's part of the next request. */
   next(): SessionRequest {
     this.#count++;
     const sessionEpoch = this.#epoch;
@@ -107,7 +109,7 @@ export class FetchRequests {
       one.sentOffset = log.logEndOffset;
       one.sentLogStartOffset = log.logStartOffset;
       one.sentIn = this.#count;
-      // The request names it again, perhaps in another epoch, so it must not ask the leader to forget it.
+      // The request lists the partition again, perhaps in another epoch, so it must not also list it as forgotten.
       if (this.#forgotten.size > 0) this.#forgotten.delete(keyOf(one));
       addTo(byTopic, partition.topicId, {
         partition: partition.index,

@@ -17,11 +17,11 @@ export type FetchedData = Decoded<typeof fetch["response"]>["responses"][number]
 
 /** The next step of the fetcher. */
 export type Taken =
-  /** The log has grown, or there is news for the leader: fetch again. */
+  /** The log has grown, or there are changes to report to the leader: fetch again. */
   | "grown"
   /** Nothing to send. */
   | "idle"
-  /** The log cannot take it now: try again after a while. */
+  /** The log cannot accept the response now: retry after a delay. */
   | "retry"
   /** The log is offline. */
   | "failed";
@@ -29,24 +29,27 @@ export type Taken =
 export class FollowedPartition {
   readonly partition: Partition;
   readonly leaderEpoch: number;
-  /** The offset that the session has for it; -1 while it is not in the session. */
+  /** The partition's fetch offset in the session; -1 while the partition is not in the session. */
   sentOffset = -1;
   sentLogStartOffset = -1;
-  /** The number of the request that set it. */
+  /** The number of the request that set `sentOffset`. */
   sentIn = 0;
   /** False once the partition has another leader or epoch. */
   isActive = true;
-  /** Whether it may be fetched: its log is not being cut or flushed, and no failure is being waited out. */
+  /**
+   * Whether the partition may be fetched: its log is not being truncated or flushed, and it is not in back-off after a
+   * failure.
+   */
   isReady = true;
-  /** Failures since something last went well. */
+  /** Failures since the last success. */
   failures = 0;
   /** Why the log refused the last fetched records; empty when it did not. */
   refusal = "";
   /** Whether the last fetched records begin before the log's end. */
   isMisplaced = false;
   /**
-   * Whether this leader has compared the log with its own and found no difference; before that its offsets do not
-   * apply here.
+   * Whether this leader has compared the log with its own and found no divergence. Until then, the leader's offsets do
+   * not apply to this log.
    */
   #isMatched = false;
 
@@ -97,7 +100,7 @@ export class FollowedPartition {
   }
 
   /**
-   * Applies the leader's offsets, which hold whatever the rest of the response says; the session does not repeat
+   * Applies the leader's offsets, which are valid regardless of the rest of the response; the session does not repeat
    * them. Returns whether the leader needs this follower's new offsets.
    */
   takeProgress(data: FetchedData): boolean {
@@ -105,7 +108,7 @@ export class FollowedPartition {
     return isTrue && this.#takeBounds(data);
   }
 
-  /** Takes the leader's high watermark and log start offset. Whether the log begins later than before. */
+  /** Applies the leader's high watermark and log start offset. Returns whether the log start offset has advanced. */
   #takeBounds({ highWatermark, logStartOffset }: FetchedData): boolean {
     const { partition, partition: { log } } = this;
     partition.onLeaderHighWatermark(highWatermark);
@@ -115,12 +118,12 @@ export class FollowedPartition {
   }
 
   /**
-   * Where a batch begins that holds the end of this log in its middle, when the log has nothing that the leader has
-   * not deleted (DeleteRecords); -1 for no such case.
+   * The start offset of a batch that spans the end of this log, if the leader has deleted all records of this log
+   * (DeleteRecords); otherwise -1.
    */
   startOfSplitBatch({ records, logStartOffset }: FetchedData): number {
     const { log } = this.partition;
-    // Records that the leader has deleted need not be the same here.
+    // Records that the leader has deleted need not match the local records.
     const isEmpty = log.logEndOffset <= Math.max(log.logStartOffset, logStartOffset);
     if (records === null || records.length === 0 || !isEmpty) return -1;
     const batch = new BatchView(records);

@@ -14,16 +14,16 @@ export interface FollowerFetch {
 
 export class FollowerProgress {
   readonly id: NodeId;
-  /** Where its log ends; -1 until it has fetched in this leader's time. */
+  /** The follower's log end offset; -1 until it has fetched from this leader. */
   endOffset = -1;
   logStartOffset = -1;
   /** The epoch of the broker that fetched last; -1 unknown. */
   brokerEpoch = -1;
-  /** When it last had everything, in monotonic milliseconds; -Infinity when it never has. */
+  /** When the follower was last caught up, in monotonic milliseconds; -Infinity if never. */
   caughtUpMs: number;
-  /** Whether the high watermark waits for it: it is in the ISR, or about to be. */
+  /** Whether the high watermark waits for this follower: it is in the ISR, or about to join it. */
   counts = false;
-  /** Where the leader's log ended at the last fetch, and when that was. */
+  /** The leader's log end offset at the last fetch, and the time of that fetch. */
   #leaderEndOffset = -1;
   #fetchMs = -Infinity;
 
@@ -33,8 +33,8 @@ export class FollowerProgress {
   }
 
   /**
-   * Takes a fetch. A follower that reaches where the leader's log ended at the last fetch was caught up then, or a
-   * follower of a busy partition would never seem to be (KAFKA-1546).
+   * Records a fetch. A follower that reaches the leader's log end offset of the previous fetch counts as caught up at
+   * the time of that fetch. Otherwise a follower of a busy partition would never seem caught up (KAFKA-1546).
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): void {
     const { fetchOffset } = fetch;
@@ -49,20 +49,23 @@ export class FollowerProgress {
     this.#fetchMs = nowMs;
   }
 
-  /** The leader is about to append: a follower that has all until now was caught up at `heardMs`, its last fetch. */
+  /**
+   * The leader is about to append: a follower that has all records so far was caught up at `heardMs`, the time of its
+   * last fetch.
+   */
   onAppend(leaderEndOffset: number, heardMs: number): void {
     // Its progress from before it left the ISR says nothing about when it will catch up.
     if (this.#fetchMs === -Infinity) return;
     if (this.endOffset === leaderEndOffset && heardMs > this.caughtUpMs) this.caughtUpMs = heardMs;
   }
 
-  /** It has left the ISR: when it was caught up before that does not matter any more. */
+  /** The follower has left the ISR: the time when it was last caught up no longer matters. */
   onLeft(): void {
     this.caughtUpMs = -Infinity;
     this.#fetchMs = -Infinity;
   }
 
-  /** Whether it has everything, or had within the last `maxLagMs`. */
+  /** Whether the follower is caught up, or was caught up within the last `maxLagMs`. */
   isCaughtUp(leaderEndOffset: number, nowMs: number, maxLagMs: number): boolean {
     return this.endOffset === leaderEndOffset || nowMs - this.caughtUpMs <= maxLagMs;
   }

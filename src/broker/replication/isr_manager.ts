@@ -54,7 +54,7 @@ export class IsrManager {
     this.#parts = parts;
   }
 
-  /** Looks from now on for followers that fell behind. */
+  /** Starts checking for followers that have fallen behind. */
   start(): void {
     this.#timer = this.#parts.timers.after(Math.max(1, this.#parts.maxLagMs / 2), () => {
       void this.checkAll().then(() => this.#stopped || this.start());
@@ -87,7 +87,7 @@ export class IsrManager {
 
   async #ask(): Promise<void> {
     this.#isAsking = true;
-    // Everything that one image or one fetch brings about goes in one request.
+    // All changes caused by one image or one fetch go into one request.
     await this.#parts.timers.yield();
     while (!this.#stopped) {
       const wishes = this.#take();
@@ -110,7 +110,7 @@ export class IsrManager {
     return wishes;
   }
 
-  /** Resolves with false when some of the wishes should be sent again after a while. */
+  /** Resolves with false when some of the ISR changes should be retried after a delay. */
   async #send(wishes: readonly Wish[]): Promise<boolean> {
     const reason = await this.#request(wishes);
     if (reason === null) return this.#unsettled.length === 0 && !this.#mustPause;
@@ -121,7 +121,7 @@ export class IsrManager {
     return false;
   }
 
-  /** Resolves with null when the controller has answered for each partition, otherwise with the problem. */
+  /** Resolves with null when the controller has responded for each partition, otherwise with the problem. */
   async #request(wishes: readonly Wish[]): Promise<string | null> {
     const { id: brokerId, epoch: brokerEpoch } = this.#parts.broker();
     if (brokerEpoch < 0) return "this broker is not registered yet";
@@ -144,7 +144,7 @@ export class IsrManager {
     this.#changed = [];
     for (const wish of wishes) {
       const { partition, proposal } = wish;
-      // Newer metadata came meanwhile: the request is decided, one way or the other.
+      // Newer metadata has arrived in the meantime, so the request has either succeeded or failed.
       if (!partition.isCurrent(proposal)) {
         this.#wishing.add(partition);
         continue;
@@ -155,7 +155,7 @@ export class IsrManager {
     this.#report();
   }
 
-  /** One line for all: a broker that comes back joins hundreds of ISRs. */
+  /** Logs one line for all changes: a returning broker joins hundreds of ISRs. */
   #report(): void {
     const changed = this.#changed;
     if (changed.length === 0) return;
@@ -164,7 +164,7 @@ export class IsrManager {
     this.#parts.logger.info("in-sync replicas changed", { count: changed.length, partitions });
   }
 
-  /** False when the wish should be sent again. */
+  /** False when the ISR change should be retried. */
   #settleOne(partition: Partition, answer: Answer): boolean {
     const { topic, index } = partition;
     const { errorCode } = answer;
@@ -191,7 +191,7 @@ export class IsrManager {
       case ErrorCode.FENCED_LEADER_EPOCH:
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
-        // The controller is ahead: until its metadata come, members of both ISRs may count.
+        // The controller is ahead: until its metadata arrives, members of both ISRs may count.
         this.#parts.logger.info("the partition changed during the request", fields);
         return true;
       default:
@@ -211,8 +211,9 @@ export class IsrManager {
       before: state.isr.join(","),
     });
     this.#changed.push(`${partition.topic}-${partition.index}`);
-    // A smaller ISR counts only once it comes with the metadata. min.insync.replicas may have been raised before it, and
-    // whoever is in sync alone would commit what an eligible leader (KIP-966) lacks. Kafka's leaders do.
+    // A smaller ISR applies only once it arrives in the metadata. min.insync.replicas may have been raised before the
+    // ISR shrank, and the only in-sync replica would then commit records that an eligible leader (KIP-966) lacks.
+    // Kafka's leaders do commit such records.
     if (!state.isr.every((id) => isr.includes(id))) return;
     partition.update({
       ...state,

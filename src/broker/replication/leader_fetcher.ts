@@ -1,8 +1,8 @@
 /**
  * Fetches the partitions that one other broker leads, over one connection in one incremental fetch session. The next
- * request is sent as soon as the records are appended, because it also confirms them to the leader. When a partition
- * is added while a request waits at the leader, a second request overtakes it, so that the new partition need not
- * wait for the idle ones.
+ * request is sent as soon as the records are appended, because it also confirms them to the leader. When a partition is
+ * added while a request waits at the leader, a second request overtakes the first, so that the new partition need not
+ * wait for the idle partitions.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -24,14 +24,14 @@ export interface LeaderFetcherParts {
   readonly leaderId: NodeId;
   readonly connection: ClientConnectionOptions;
   readonly logger: Logger;
-  /** This broker as the leader should know it. */
+  /** The identity of this broker in its requests to the leader. */
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
   /** Where the leader can be reached, as far as is known. */
   readonly address: () => Address | null;
   readonly settings: FetcherSettings;
   /** The quota of throttled replicas. */
   readonly quotas: ReplicationQuotas;
-  /** Whether the disk of a partition may take more. */
+  /** Whether the disk of a partition has room for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
 }
 
@@ -46,7 +46,7 @@ export interface FetcherSettings {
 
 /** The most requests in progress: one that waits at the leader, and one that overtakes it. */
 export const MAX_IN_FLIGHT = 2;
-/** How long to wait for a log that is still being cut. */
+/** How long to wait for a log that is still being truncated. */
 const RETRY_MS = 10;
 /** How often a replica on a nearly full disk checks for free space. */
 const SPACE_CHECK_MS = 500;
@@ -62,7 +62,7 @@ export class LeaderFetcher {
   #connection: ClientConnection | null = null;
   #isConnecting = false;
   #inFlight = 0;
-  /** The epoch of this broker that the session was begun with. */
+  /** This broker's epoch at the start of the session. */
   #sessionOf = -1;
   #failures = 0;
   #backoff: Timer | null = null;
@@ -87,7 +87,7 @@ export class LeaderFetcher {
     return this.#size;
   }
 
-  /** Follows a partition from now on, or again in another epoch of its leader. */
+  /** Starts following a partition, or follows it again in a new leader epoch. */
   follow(partition: Partition): void {
     const known = this.#find(partition.topicId, partition.index);
     if (known?.partition === partition && known.leaderEpoch === partition.leaderEpoch) return;
@@ -103,7 +103,7 @@ export class LeaderFetcher {
     this.#pump();
   }
 
-  /** Follows a partition no longer. */
+  /** Stops following a partition. */
   unfollow(partition: Partition): void {
     const known = this.#find(partition.topicId, partition.index);
     if (known?.partition === partition) this.#remove(known);
@@ -117,7 +117,7 @@ export class LeaderFetcher {
     this.#pump();
   }
 
-  /** The leader may be reached somewhere else now, or is another process. */
+  /** The leader may have a new address, or may be a new process. */
   onAddressChanged(): void {
     this.#failures = 0;
     const address = this.#parts.address();
@@ -163,9 +163,9 @@ export class LeaderFetcher {
     this.#size--;
   }
 
-  /** Sends the next request if it is time for one. */
+  /** Sends the next request if one is due. */
   #pump(): void {
-    // A request that names nothing would be answered at once, again and again.
+    // A request without partitions would get an immediate response, in an endless loop.
     if (this.#closed || this.#readyCount === 0 || this.#backoff !== null) return;
     const connection = this.#connection;
     if (connection === null) return this.#connect();
@@ -200,7 +200,7 @@ export class LeaderFetcher {
   #connect(): void {
     if (this.#isConnecting) return;
     const address = this.#parts.address();
-    // The next metadata have the new address.
+    // The next metadata update will contain the new address.
     if (address === null) return;
     this.#isConnecting = true;
     ClientConnection.open(address, this.#parts.connection).then(
@@ -267,7 +267,7 @@ export class LeaderFetcher {
       case ErrorCode.FETCH_SESSION_ID_NOT_FOUND:
       case ErrorCode.INVALID_FETCH_SESSION_EPOCH:
       case ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR:
-        // A request that overtook this one was refused too; start a new session once it is back.
+        // A request that overtook this one was rejected too; start a new session once its response has arrived.
         if (this.#inFlight > 0) return;
         this.#requests.restart(this.#ready());
         return this.#pump();

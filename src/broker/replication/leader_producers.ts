@@ -1,6 +1,7 @@
 /**
- * The producers of a leader's log that wrote before an offset (FetchSnapshot). A follower that begins there would take
- * a batch that is sent again for a new one, if it became the leader. Kafka's followers get them from remote storage.
+ * The producers of a leader's log that wrote before an offset (FetchSnapshot). Without them, a follower whose log
+ * begins at that offset would treat a retried batch as new if it became the leader. Kafka's followers get the producers
+ * from remote storage.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";
@@ -9,7 +10,10 @@ import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetchSnapshot } from "../../protocol/messages/59_fetch_snapshot.ts";
 import type { FollowedPartition } from "./followed_partition.ts";
 
-/** Resolves with a producer snapshot; empty when there is none. Rejects when the leader does not answer or refuses. */
+/**
+ * Resolves with a producer snapshot; empty when there is none. Rejects when the leader does not respond or returns an
+ * error.
+ */
 export async function leaderProducers(
   connection: ClientConnection,
   { partition, leaderEpoch }: FollowedPartition,

@@ -1,8 +1,8 @@
 /**
- * The state of a leader with followers: the progress of each follower, the committed ISR and the requested one, and
- * the high watermark that follows from them. While an ISR change is in progress nobody knows which ISR holds
- * (KIP-497). The high watermark waits for the members of both: a replica that is being added may already have been
- * elected, and one that is being removed may still be.
+ * The state of a leader with followers: the progress of each follower, the committed ISR, the requested ISR, and the
+ * resulting high watermark. While an ISR change is in progress, it is unknown which ISR applies (KIP-497). The high
+ * watermark waits for the members of both: a replica that is being added may already have been elected, and a replica
+ * that is being removed may still be elected.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -16,17 +16,17 @@ export interface LeaderContext {
   /** `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
   /**
-   * Whether a replica's broker may be in an ISR: alive, not about to stop, the one that fetched (KIP-841, KIP-903), and
-   * with room in the directory of the replica.
+   * Whether a replica's broker may be in an ISR: it is alive, is not about to stop, is the same process that fetched
+   * (KIP-841, KIP-903), and has room in the replica's directory.
    */
   readonly isEligible: (id: NodeId, brokerEpoch: number, directory: Uuid) => boolean;
   /** Whether a replica's broker is registered and not fenced; it may be about to stop. */
   readonly isAlive: (id: NodeId) => boolean;
-  /** The epoch of a broker as the metadata have it; -1 when it is not registered. */
+  /** The epoch of a broker in the metadata; -1 when it is not registered. */
   readonly brokerEpochOf: (id: NodeId) => number;
   /**
-   * When a follower last fetched anything from this broker, in monotonic milliseconds; -Infinity if never. A fetch
-   * that does not name a partition means that nothing has changed there.
+   * When a follower last fetched anything from this broker, in monotonic milliseconds; -Infinity if never. A fetch that
+   * omits a partition means that this partition has not changed.
    */
   readonly heardMs: (id: NodeId) => number;
 }
@@ -47,7 +47,7 @@ export interface LeaderPoint {
 const RECOVERING = 1;
 
 export class LeaderState {
-  /** Where the log ended when this leader epoch began: a replica that does not reach it cannot be in sync. */
+  /** The log end offset at the start of this leader epoch: a replica below this offset cannot be in sync. */
   epochStartOffset: number;
   readonly #context: LeaderContext;
   #state: PartitionImage;
@@ -75,9 +75,9 @@ export class LeaderState {
   }
 
   /**
-   * Applies a state from the controller. Followers that stay keep their progress, but not into another epoch: they
-   * may have truncated their logs in an epoch between, which this leader may have missed. A state that the leader
-   * already knows, because the controller's response arrived before the metadata, does not settle newer requests.
+   * Applies a state from the controller. Remaining followers keep their progress, unless the epoch changes: they may
+   * have truncated their logs in an intermediate epoch that this leader missed. The leader may already know the state,
+   * because the controller's response arrived before the metadata; such a state does not settle newer requests.
    */
   update(state: PartitionImage, options: { readonly endOffset: number; readonly nowMs: number }): void {
     if (state.leaderEpoch !== this.#state.leaderEpoch) {
@@ -86,8 +86,8 @@ export class LeaderState {
     }
     if (state.partitionEpoch !== this.#state.partitionEpoch) this.#proposed = null;
     for (const follower of this.#followers) {
-      // The high watermark does not wait for a follower that left, such as a broker that stops, until it has caught up
-      // again.
+      // The high watermark does not wait for a follower that left the ISR, such as a stopping broker, until it has
+      // caught up again.
       const left = this.#state.isr.includes(follower.id) && !state.isr.includes(follower.id);
       if (left) follower.onLeft();
     }
@@ -95,7 +95,7 @@ export class LeaderState {
     this.#takeReplicas(options.nowMs);
   }
 
-  /** The controller has definitely refused the proposal: the committed ISR holds. */
+  /** The controller has definitely rejected the proposal: the committed ISR stays in effect. */
   withdraw(): void {
     this.#proposed = null;
     this.#recount();
@@ -107,7 +107,7 @@ export class LeaderState {
     return follower !== undefined && (follower.counts || this.#isJoining(follower, leaderEndOffset, nowMs));
   }
 
-  /** Where the logs of all replicas that count have reached, at most `localEndOffset`. */
+  /** The offset that all replicas that count have reached, at most `localEndOffset`. */
   replicatedOffset(localEndOffset: number, leaderEndOffset: number, nowMs: number): number {
     let offset = localEndOffset;
     for (const follower of this.#followers) {
@@ -131,14 +131,14 @@ export class LeaderState {
     return lowest;
   }
 
-  /** The leader is about to append behind `endOffset`. */
+  /** The leader is about to append after `endOffset`. */
   onAppend(endOffset: number): void {
     for (const follower of this.#followers) follower.onAppend(endOffset, this.#context.heardMs(follower.id));
   }
 
   /**
-   * Updates a follower from its fetch. False when the fetch is invalid: the sender is no replica, or its broker has
-   * restarted since (KIP-903).
+   * Updates a follower from its fetch. False when the fetch is invalid: the sender is not a replica, or its broker has
+   * restarted since the fetch (KIP-903).
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): boolean {
     const follower = this.follower(fetch.replicaId);
@@ -156,7 +156,7 @@ export class LeaderState {
     return follower !== undefined && !follower.counts && this.#mayJoin(follower, at);
   }
 
-  /** The same for any follower. */
+  /** Whether the progress of any follower requires another ISR. */
   mayExpandToAny(at: LeaderPoint): boolean {
     return this.#followers.some(({ id }) => this.mayExpand(id, at));
   }
@@ -168,8 +168,8 @@ export class LeaderState {
   }
 
   /**
-   * The right ISR, when it differs from the committed one or the controller must still learn that this leader's log
-   * is complete (KIP-704); otherwise null. The result counts as requested.
+   * The ISR to request, when it differs from the committed ISR or the controller must still learn that this leader's
+   * log is complete (KIP-704); otherwise null. The result counts as requested.
    */
   propose(at: LeaderPoint, brokerEpoch: number): readonly IsrMember[] | null {
     if (this.#proposed !== null) return null;
@@ -194,8 +194,8 @@ export class LeaderState {
   }
 
   /**
-   * It is not enough to have all committed records: with fewer in sync than min.insync.replicas nothing is committed
-   * any more (KIP-966), and a slow replica would join and leave again as fast as the controller answers.
+   * Having all committed records is not enough to join. With fewer in-sync replicas than min.insync.replicas nothing
+   * more is committed (KIP-966), so a slow replica would join and leave again as fast as the controller responds.
    */
   #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
     return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&
@@ -207,7 +207,10 @@ export class LeaderState {
       !follower.isCaughtUp(leaderEndOffset, nowMs, this.#context.maxLagMs);
   }
 
-  /** The high watermark waits for a follower that is about to join the ISR, or it would outrun it again and again. */
+  /**
+   * The high watermark waits for a follower that is about to join the ISR; otherwise it would keep moving ahead of the
+   * follower.
+   */
   #isJoining(follower: FollowerProgress, leaderEndOffset: number, nowMs: number): boolean {
     return follower.isCaughtUp(leaderEndOffset, nowMs, this.#context.maxLagMs) &&
       this.#context.isEligible(follower.id, follower.brokerEpoch, directoryOf(this.#state, follower.id));

@@ -1,5 +1,5 @@
 /**
- * Repairs a follower's log that does not fit its leader's: it truncates the log where they diverge, starts again at
+ * Repairs a follower's log that does not match its leader's log: truncates the log where they diverge, starts again at
  * the leader's log start, or waits. A partition under repair is not fetched; the others continue.
  */
 
@@ -29,10 +29,12 @@ export interface LogRepairsParts {
   readonly resume: (followed: FollowedPartition, delayMs: number) => void;
 }
 
-/** After the first of several failures; each further one waits twice as long, up to the configured backoff. */
+/** The back-off after the first failure; it doubles with each further failure, up to the configured back-off. */
 const FIRST_BACKOFF_MS = 10;
 
-/** After this many failures in a row it is no accident that the leader's records do not continue the log. */
+/**
+ * After this many failures in a row, the mismatch between the leader's records and the end of the log is not transient.
+ */
 const MAX_MISPLACED_FETCHES = 3;
 
 /** The delay after a number of failures in a row. */
@@ -88,7 +90,7 @@ export class LogRepairs {
     }
   }
 
-  /** The leader returns where the logs diverge (KIP-595). */
+  /** Handles a response in which the leader reports where the logs diverge (KIP-595). */
   cut(followed: FollowedPartition, data: FetchedData): void {
     const { logger, leaderId, backoffMs, hold, resume } = this.#parts;
     const { log } = followed.partition;
@@ -100,11 +102,11 @@ export class LogRepairs {
       if (!isCut) return resume(followed, backoffMs);
       const to = log.logEndOffset;
       const fields = { partition: followed.name, leader: leaderId, from, to };
-      // Only after an unclean election: records that were acknowledged are gone.
+      // This happens only after an unclean election: acknowledged records are lost.
       if (to < highWatermark) {
         logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });
       } else if (to < from) logger.info("truncated a log to match the leader", fields);
-      // If the leader returned the same difference again, the requests would never end.
+      // If the leader returned the same divergence again, the requests would never end.
       const isSame = to === from && log.epochs.latestEpoch === epoch;
       resume(followed, isSame ? backoffMs : 0);
     });
@@ -132,7 +134,7 @@ export class LogRepairs {
     });
   }
 
-  /** Cuts the log to where the leader's batch begins: the offsets of the last batches here are damaged. */
+  /** Truncates the log to the start of the leader's batch: the offsets of the last local batches are corrupt. */
   #realign(followed: FollowedPartition, { records }: FetchedData): void {
     const { logger, backoffMs, hold, resume } = this.#parts;
     const { partition, partition: { log } } = followed;
@@ -179,9 +181,9 @@ export class LogRepairs {
   }
 
   /**
-   * Cuts a log at an offset, or begins it anew when the leader has deleted all records that would remain. Nobody could
-   * check those any more, and after a crash they would be readable again, because log start offsets are saved late.
-   * False when the leader must be asked again.
+   * Truncates a log at an offset, or starts it from scratch when the leader has deleted all records that would remain.
+   * Those records could no longer be verified, and after a crash they would be readable again, because log start
+   * offsets are saved late. False when the request to the leader must be repeated.
    */
   async #cutAt(followed: FollowedPartition, offset: number, leaderLogStartOffset: number): Promise<boolean> {
     const { partition } = followed;
@@ -196,7 +198,7 @@ export class LogRepairs {
     return true;
   }
 
-  /** What the leader answers; null when it does not, or has a successor. */
+  /** The leader's response; null when the leader does not respond or has been replaced. */
   async #ask<T>(
     followed: FollowedPartition,
     question: (leader: ClientConnection) => Promise<T>,

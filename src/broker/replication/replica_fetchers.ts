@@ -1,6 +1,6 @@
 /**
- * Fetches all partitions with a replica here and a leader elsewhere: with one fetcher for each leader, or with
- * `num.replica.fetchers` that share its partitions.
+ * Fetches all partitions that have a local replica and a leader on another broker. Each leader has one fetcher, or
+ * `num.replica.fetchers` fetchers that share its partitions.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -16,7 +16,7 @@ interface Place {
 export class ReplicaFetchers {
   readonly #nodeId: NodeId;
   readonly #create: (leaderId: NodeId) => LeaderFetcher;
-  /** By leader, each with a place for every share. */
+  /** The fetchers by leader, with one slot for each share of the leader's partitions. */
   readonly #fetchers = new Map<NodeId, (LeaderFetcher | undefined)[]>();
   /** Which leader each followed partition is fetched from, and in which share. */
   readonly #places = new Map<Partition, Place>();
@@ -29,7 +29,7 @@ export class ReplicaFetchers {
     this.#create = create;
   }
 
-  /** Takes the role that a partition has now. */
+  /** Applies the current role of a partition. */
   onRole(partition: Partition): void {
     if (this.#closed) return;
     const { leader } = partition.state;
@@ -53,12 +53,12 @@ export class ReplicaFetchers {
     for (const partition of [...this.#places.keys()]) this.onRole(partition);
   }
 
-  /** The partitions of a topic go to different fetchers, as far as there are any. */
+  /** The partitions of a topic go to different fetchers, as long as there are enough fetchers. */
   #shareOf({ topicId, index }: Partition): number {
     return this.#perLeader === 1 ? 0 : (topicId.charCodeAt(0) + index) % this.#perLeader;
   }
 
-  /** The partition is not here any more, or not followed. */
+  /** The partition is no longer on this broker, or is no longer followed. */
   onGone(partition: Partition): void {
     const place = this.#places.get(partition);
     if (place === undefined) return;

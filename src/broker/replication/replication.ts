@@ -17,11 +17,11 @@ export interface ReplicationParts
   extends
     Pick<BrokerContext, "config" | "logger" | "metadata" | "channel" | "replicas">,
     Pick<Platform, "clock" | "timers"> {
-  /** This broker, with the epoch of its registration; -1 before. */
+  /** This broker, with the epoch of its registration; -1 before it registers. */
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
   readonly network: Network;
   readonly softwareVersion: string;
-  /** Whether the disk of a partition may take more. */
+  /** Whether the disk of a partition has room for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
   /** The login for the leaders; null when they need none. */
   readonly login: ClientLogin | null;

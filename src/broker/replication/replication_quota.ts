@@ -1,4 +1,4 @@
-/** The quotas for replicas that are out of sync (KIP-73), and which replicas they hold for. */
+/** The quotas for out-of-sync replicas (KIP-73), and the replicas that they apply to. */
 
 import type { TopicConfig } from "../../config/table.ts";
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
@@ -9,7 +9,7 @@ export interface ReplicationQuotas {
   readonly leader: ByteQuota;
   /** `follower.replication.throttled.rate`. */
   readonly follower: ByteQuota;
-  /** `rebalance.throttle.bytes.per.second`, for replicas that this broker is getting. */
+  /** `rebalance.throttle.bytes.per.second`, for replicas that are moving to this broker. */
   readonly rebalance: ByteQuota;
 }
 
@@ -19,7 +19,10 @@ export interface ThrottledSides {
   readonly follower: boolean;
 }
 
-/** Cached by the list in the topic's config, which may be as long as the topic has replicas and is checked for each. */
+/**
+ * Cached by the list in the topic's config. The list may have an entry for every replica of the topic, and is checked
+ * for each replica.
+ */
 const throttledReplicas = new WeakMap<readonly string[], ReadonlySet<string>>();
 
 function replicasIn(list: readonly string[]): ReadonlySet<string> {

@@ -1,7 +1,7 @@
 /**
  * Writes the dead letters of one share partition (KIP-1191): a record in the group's dead-letter topic for each record
- * that was rejected or delivered too often. A new leader takes up what the old one had not finished, so there may be
- * two letters for one record.
+ * that was rejected or delivered too often. A new leader resumes the unfinished work of the old leader, so a record may
+ * have two dead letters.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -19,14 +19,17 @@ import type { BrokerContext } from "../context.ts";
 import type { LedShare } from "./led_share.ts";
 import { readBatches } from "./share_reads.ts";
 
-/** As in Kafka, a record is archived without its dead letter after this many attempts, unless letters are whole. */
+/**
+ * As in Kafka, a record is archived without its dead letter after this many attempts, unless whole dead letters are
+ * configured.
+ */
 const MAX_ATTEMPTS = 5;
 const RETRY = { firstMs: 1_000, maxMs: 30_000 };
-/** The most letters, and bytes of their records, that are in memory at a time. */
+/** The maximum number of dead letters, and of bytes of their records, in memory at a time. */
 const MAX_LETTERS = 1_000;
 const MAX_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 16 * 1024;
-/** How often, and at which interval, records are looked for that come from remote storage. */
+/** The number of attempts, and their interval, to read records that come from remote storage. */
 const REMOTE = { attempts: 100, waitMs: 100 };
 const TOPIC_ENABLED = "errors.deadletterqueue.group.enable";
 
@@ -90,7 +93,7 @@ export class DeadLetterWriter {
     this.#share.flush();
   }
 
-  /** A batch that is refused for good does not hold up the others. */
+  /** A batch that is permanently rejected does not block the others. */
   async #writeSome(pending: readonly DeadLetters[]): Promise<void> {
     const { shares, platform } = this.#broker;
     const topic = await this.#topic();
@@ -208,7 +211,7 @@ export class DeadLetterWriter {
   }
 }
 
-/** Batches of at most `maxBytes`, unless a single letter is larger, and the offsets that each is about. */
+/** Batches of at most `maxBytes`, unless a single dead letter is larger, and the offsets that each batch covers. */
 function* batchesOf(
   letters: readonly Letter[],
   maxBytes: number,

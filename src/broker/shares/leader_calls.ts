@@ -25,7 +25,7 @@ export const EARLIEST = -2;
 const TIMEOUT_MS = 10_000;
 const NOWHERE = { host: "", port: -1 };
 
-/** The "connection" of the requests of this broker to itself. */
+/** The pseudo connection for requests that this broker sends to itself. */
 const SELF: ConnectionInfo = {
   ...{ id: -1, listener: "", local: NOWHERE, remote: NOWHERE, principal: NODE, gate: null },
   sendsFiles: false,

@@ -23,7 +23,7 @@ import { isUnavailable } from "./state_client.ts";
 
 /** A fetch that waits for records. */
 export interface ShareWaiter {
-  /** Tries to acquire records; resolves when that is over. Never rejects. */
+  /** Tries to acquire records; resolves when the attempt is done. Never rejects. */
   attempt(): Promise<void>;
 }
 
@@ -47,14 +47,17 @@ export class LedShare implements FetchWaiter {
   readonly isWaiting = false;
   readonly key: ShareKey;
   readonly partition: Partition;
-  /** In the order in which they came. */
+  /** In order of arrival. */
   readonly waiters = new Set<ShareWaiter>();
-  /** The average of the last read, which gives the size of the next one; 0 before the first. */
+  /** The average record size in the last read, which determines the size of the next read; 0 before the first read. */
   bytesPerRecord = 0;
   readonly #parts: LedShareParts;
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
-  /** Without sessions it is idle. The offsets of an empty group may be altered, so it loads them again after that. */
+  /**
+   * A share partition without sessions is idle. The offsets of an empty group may be altered, so they are loaded again
+   * after an idle phase.
+   */
   #phase: "idle" | "loading" | "serving" = "idle";
   #state: SharePartition | null = null;
   #error: RequestError | null = null;
@@ -84,7 +87,7 @@ export class LedShare implements FetchWaiter {
     return this.#parts.config();
   }
 
-  /** Why it has ended; null while it runs. */
+  /** The error that ended this share partition; null while it runs. */
   get error(): RequestError | null {
     const { isLeader, leaderEpoch } = this.partition;
     if (this.#error === null && (!isLeader || leaderEpoch !== this.#leaderEpoch)) this.close(NOT_LEADER);
@@ -151,7 +154,7 @@ export class LedShare implements FetchWaiter {
     this.flush();
   }
 
-  /** Carries out what follows from a change of the state. */
+  /** Performs the effects of a state change. */
   flush(): void {
     const { state } = this;
     if (state === null) return;
@@ -174,7 +177,7 @@ export class LedShare implements FetchWaiter {
     this.#wakeWaiters();
   }
 
-  /** Logs a problem of this group and partition, unless the same was logged just before. */
+  /** Logs a problem of this group and partition, unless the same problem was just logged. */
   warn(message: string, fields: Readonly<Record<string, string | number>>): void {
     const { topic, index } = this.partition;
     this.#parts.broker.shares.warn(message, { group: this.key.groupId, topic, partition: index, ...fields });
@@ -221,8 +224,8 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Finds the first offset of a new group, and stores it. Kafka stores it only with the first acknowledgement, so that a
-   * new leader may choose a later one and skip records.
+   * Finds the first offset of a new group, and stores it. Kafka stores it only with the first acknowledgement, so there
+   * a new leader may choose a later offset and skip records.
    */
   async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
     const { metadata, shares: { leaders, states } } = this.#parts.broker;
@@ -234,7 +237,7 @@ export class LedShare implements FetchWaiter {
       : reset === "earliest"
       ? EARLIEST
       : Math.max(0, this.now().wallMs - isoDurationMs(reset));
-    // The end is asked for first: a record that comes between the two requests must not be skipped.
+    // Request the end offset first: a record that arrives between the two requests must not be skipped.
     const latest = await leaders.offsetAt(topic, this.key.partition, LATEST);
     const found = timestamp === LATEST
       ? latest
@@ -273,7 +276,7 @@ export class LedShare implements FetchWaiter {
     this.#deadLetters.start();
   }
 
-  /** One timer at the next deadline; one that is set for earlier stays, because a tick too many does nothing. */
+  /** Keeps one timer for the next deadline. An earlier timer is kept, because an extra tick has no effect. */
   #arm(deadlineMs: number, now: Moment): void {
     if (deadlineMs >= this.#timerAtMs) return;
     this.#timer?.cancel();
@@ -297,7 +300,10 @@ export class LedShare implements FetchWaiter {
     else if (this.waiters.size > 0) void this.#serveWaiters();
   }
 
-  /** One after the other while there is something, so that a record does not wake a hundred fetches. */
+  /**
+   * Serves waiters one at a time while there is something to return, so that one record does not wake a hundred
+   * fetches.
+   */
   async #serveWaiters(): Promise<void> {
     this.#wake = "again";
     while (this.#wake === "again") {

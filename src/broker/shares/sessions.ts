@@ -1,6 +1,6 @@
 /**
  * The share sessions of a broker (KIP-932), and the share partitions that they use. A member has one session on each
- * broker. When it ends, also by the loss of its connection, the member's records are released.
+ * broker. When the session ends, including through a lost connection, the member's records are released.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -96,7 +96,7 @@ export class ShareSessions {
     return this.#size;
   }
 
-  /** Opens a session, or returns an error code. One that replaces another keeps the member's locks. */
+  /** Opens a session, or returns an error code. A session that replaces another keeps the member's locks. */
   open(groupId: string, memberId: string, connection: ConnectionInfo): ShareSession | number {
     let group = this.groups.get(groupId);
     const before = group?.sessions.get(memberId);

@@ -13,7 +13,10 @@ export interface ShareConfig extends ShareSettings {
   readonly deadLetterTopic: string;
   /** Whether a dead letter has the key and value of its record. */
   readonly copiesRecords: boolean;
-  /** Whether it has the headers and the worker's reason too, and a record stays until its dead letter is written. */
+  /**
+   * Whether a dead letter also has the headers and the worker's reason, and a record stays until its dead letter is
+   * written.
+   */
   readonly hasWholeLetters: boolean;
 }
 

@@ -45,7 +45,7 @@ export class Fetched implements BytesSource {
   }
 }
 
-/** The size of a read while that of records is unknown, and the largest. */
+/** The size of a read while the record size is unknown, and the maximum size of a read. */
 const FIRST_READ_BYTES = 64 * 1024;
 const MAX_READ_BYTES = 1024 * 1024;
 
@@ -87,7 +87,7 @@ export class ShareFetch implements ShareWaiter {
     });
   }
 
-  /** Ends the fetch with what it has. */
+  /** Ends the fetch with the records acquired so far. */
   finish(): void {
     this.#isDone = true;
     this.#timer?.cancel();

@@ -97,7 +97,7 @@ function recordsIn(batch: BatchView): OfferedRecord[] {
 }
 
 const DELIVER_AT = encodeUtf8(DELIVER_AT_HEADER);
-/** More digits are no time that anybody means. */
+/** A number with more digits is not a plausible time. */
 const MAX_DIGITS = 15;
 const DIGIT_ZERO = 0x30;
 

@@ -17,7 +17,7 @@ import { NO_ERROR } from "./led_share.ts";
 import { partitionKey, type ShareSession } from "./sessions.ts";
 
 const MAX_MEMBER_ID_LENGTH = 36;
-/** The current leader in a response without such an error. */
+/** The value of the current leader field in a response that has no leader error. */
 export const NO_LEADER = { leaderId: 0, leaderEpoch: 0 };
 
 export function failure(errorCode: number, errorMessage: string | null = null): RequestError {
@@ -53,7 +53,7 @@ export function checkOffsetsChange(
   return groupId === "" ? failure(ErrorCode.INVALID_GROUP_ID) : null;
 }
 
-/** The topic in such a request, or its error. */
+/** The topic in a request that changes offsets, or its error. */
 export function topicToChange(
   { access, metadata }: BrokerContext,
   name: string,

@@ -35,7 +35,7 @@ export class Shares {
   readonly #broker: BrokerContext;
   readonly #warnings = new Repeats();
 
-  /** A request for records may wait for replicas, and no request for a state should wait behind it. */
+  /** A request for records may wait for replicas, and must not block state requests. */
   constructor(broker: BrokerContext, peers: { readonly states: Peers; readonly records: Peers }) {
     const { config, logger, metadata, replicas, autoTopics, platform: { clock, timers } } = broker;
     this.#broker = broker;
@@ -62,7 +62,7 @@ export class Shares {
     if (change.features && !this.isEnabled) this.sessions.closeAll(ErrorCode.UNSUPPORTED_VERSION);
   }
 
-  /** Logs a warning, unless the same was logged for the group just before. */
+  /** Logs a warning, unless the same warning was just logged for the group. */
   warn(
     message: string,
     fields: { readonly group: string } & Readonly<Record<string, string | number>>,
@@ -72,7 +72,7 @@ export class Shares {
     if (suppressed !== null) logger.warn(message, suppressed === 0 ? fields : { ...fields, suppressed });
   }
 
-  /** Asks the coordinator of a group, which must be on this broker. */
+  /** Sends a request to the coordinator of a group, which must be on this broker. */
   async askGroup(groupId: string, change: StateChange): Promise<StateChangeResponse> {
     return await this.#broker.groups.ask(groupId, { type: "shareState", groupId, change }, stateChangeError);
   }

@@ -1,6 +1,6 @@
 /**
- * Sends requests about the state of share partitions to their share coordinators, and retries while those move or load.
- * All requests of one turn of the loop for the same broker, API and group go together.
+ * Sends requests about the state of share partitions to their share coordinators, and retries while the coordinators
+ * move or load. All requests of one event loop turn for the same broker, API and group are batched.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -33,13 +33,13 @@ export const stateApis = {
   summary: readShareGroupStateSummary,
 } as const;
 
-/** No attempt begins later than this; clients give up their requests after 30 s. */
+/** The deadline for starting an attempt; clients time out their requests after 30 s. */
 const PATIENCE_MS = 15_000;
 const RETRY = { firstMs: 10, maxMs: 500 };
 /** How much longer than the coordinator's own timeout its response may take. */
 const NETWORK_MS = 1_000;
 
-/** Whether the coordinator may answer differently later. */
+/** Whether a retry may get a different response from the coordinator. */
 export function isUnavailable(errorCode: number): boolean {
   return errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE ||
     errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;

@@ -61,7 +61,8 @@ export class StateCoordinator {
     if (shard === undefined) return stateError(ErrorCode.NOT_COORDINATOR);
     const response = await shard.request({ ...operation, key });
     if (operation.type !== "initialize" || response.errorCode !== ErrorCode.NONE) return response;
-    // The group records next that this state exists. If a power cut took only the state, nobody would make it again.
+    // Next, the group records that this state exists. If a power failure lost only the state, nothing would recreate
+    // it.
     const { partition } = shard;
     return await partition.flushed(partition.log.logEndOffset)
       ? response
@@ -132,7 +133,7 @@ class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, Sta
   }
 }
 
-/** Null for a record of a type that came after Kafka 4.4. */
+/** Null for a record type newer than Kafka 4.4. */
 function decodeStateRecord(keyBytes: Uint8Array, bytes: Uint8Array | null): StateRecord | null {
   const reader = new ByteReader(keyBytes);
   const prefix = reader.readInt16();

@@ -1,4 +1,7 @@
-/** The store as a broker of its cluster uses it: with the cluster's mark, and only while its history may write. */
+/**
+ * The remote store as a broker of its cluster uses it: with the cluster's mark, and only while the cluster's history is
+ * allowed to write.
+ */
 
 import { isAlive } from "../../metadata/image.ts";
 import { type StoreUse, storeUseOf } from "../../metadata/store_use.ts";
@@ -65,7 +68,7 @@ export class ClusterStore {
     return isInTouch() && isAlive(metadata.image, nodeId);
   }
 
-  /** For heartbeats: the terms that this node knows and the metadata lack; null until it has found the mark. */
+  /** For heartbeats: the terms that this node knows and the metadata lacks; null until the node has found the mark. */
   get reportedTerms(): string[] | null {
     const { note } = this.#parts;
     const history = this.#history;

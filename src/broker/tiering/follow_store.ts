@@ -1,7 +1,7 @@
 /**
- * Follows another cluster through its store, which this node only reads (`remote.storage.read.only`): what the other
- * has copied since is appended to the log here, as a follower does with the records of its leader. So waiting consumers
- * are woken, and `local.retention.*` says how much of it the disk keeps.
+ * Follows another cluster through its remote store, which this node only reads (`remote.storage.read.only`). Records
+ * that the other cluster has newly copied are appended to the local log, as a follower appends its leader's records. So
+ * waiting consumers are woken, and `local.retention.*` limits how much the disk keeps.
  */
 
 import { readHistory } from "../../tier/history/claim.ts";
@@ -21,19 +21,19 @@ import type { TieringServices } from "./tiering.ts";
 /** The state of a partition at its last listing. */
 interface Followed {
   readonly version: string | null;
-  /** When it is listed again without a change, by the monotonic clock. */
+  /** When the partition is listed again even without a change, on the monotonic clock. */
   readonly dueMs: number;
   /** The id of the segment that had the log's last record. */
   readonly lastId: string | undefined;
 }
 
-/** The rights of a node that follows: its history is that of the writer, and its own writes do nothing. */
+/** The rights of a following node: it has the writer's history, and its own writes have no effect. */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
   readonly #parts: TieringServices & { readonly store: ObjectStore };
   /** Null for the store of an earlier release, which has no list of changes. */
   #versionOf: VersionOf | null = null;
-  /** Counts the times that another history has taken the store over. */
+  /** Counts how often another history has taken over the store. */
   #writer = 0;
   #readMs = -Infinity;
   #reading: Promise<void> | null = null;
@@ -43,7 +43,7 @@ export class StoreFollower implements StoreRights {
     this.#parts = parts;
   }
 
-  /** Reads the writer's history and its changes, once for all partitions that have their turn. */
+  /** Reads the writer's history and its changes, once for all partitions that are due. */
   async confirm(): Promise<void> {
     const { platform, config } = this.#parts;
     if (platform.clock.monotonicMs() - this.#readMs < config.get("remote.log.manager.task.interval.ms")) {
@@ -68,7 +68,7 @@ export class StoreFollower implements StoreRights {
     this.#readMs = beganMs;
   }
 
-  /** Brings the log to where the store ends now. `store` may have a cache. Throws StoreError. */
+  /** Extends the log to the current end of the store. `store` may have a cache. Throws StoreError. */
   async follow(partition: Partition, tier: PartitionTier, store: ObjectStore): Promise<void> {
     await this.confirm();
     const nowMs = this.#parts.platform.clock.monotonicMs();
@@ -103,8 +103,8 @@ export class StoreFollower implements StoreRights {
 }
 
 /**
- * Whether the store does not continue the log: its next records are gone, or the other cluster has replaced the last
- * ones after an unclean election or a restore.
+ * Whether the store does not continue the log: the next records are deleted, or the other cluster has replaced the last
+ * records after an unclean election or a restore.
  */
 async function mustRestart(
   partition: Partition,

@@ -1,7 +1,7 @@
 /**
- * Removes what a store has of deleted topics. The broker that led a partition does that at once. What it could not
- * remove, because it stopped or the store failed, is found later by the broker with the lowest id: folders of topics
- * that the cluster did not know the last time either. It looks only where no other cluster stores anything.
+ * Removes the objects of deleted topics from a store. The broker that led a partition removes them at once. If that
+ * broker stops or the store fails, the broker with the lowest id finds the leftovers later: folders of topics that were
+ * also unknown in the previous search. It searches only where no other cluster stores anything.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -15,7 +15,7 @@ import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
 
-/** A folder goes at its second search, so the first one is early. */
+/** A folder is removed in the second search that finds it, so the first search runs early. */
 const FIRST_SEARCH_MS = 1_000;
 /** The interval of checks whether this node may remove objects. */
 const WAIT_MS = 1_000;
@@ -55,7 +55,7 @@ export class Leftovers {
     const { rights, platform } = this.#parts;
     this.#waitTimer?.cancel();
     if (this.#waiting.length === 0 || this.#isStopped) return;
-    // The right is the same for all folders.
+    // The permission to remove is the same for all folders.
     if (!rights.mayRemove(this.#waiting[0]!)) {
       this.#waitTimer = platform.timers.after(WAIT_MS, () => this.#removeWaiting());
       return;
@@ -95,7 +95,7 @@ export class Leftovers {
     }
   }
 
-  /** Whether this broker is the one to look, with metadata that cannot be old. */
+  /** Whether this broker is responsible for the search, and its metadata is certainly current. */
   get #isSearcher(): boolean {
     const { metadata, nodeId, isInTouch } = this.#parts;
     const alive = [...metadata.image.brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id);

@@ -1,5 +1,5 @@
 /**
- * Tells read-only nodes which partitions have changed in the store, so that they need not list each of them. Each
+ * Notifies read-only nodes which partitions have changed in the store, so that they need not list every partition. Each
  * broker keeps the object `clusters/CLUSTERID.changes/NODE`, with a version for each partition that it leads.
  */
 

@@ -1,4 +1,4 @@
-/** What this broker's configs allow in its use of remote storage: quotas, and space for what was read there. */
+/** The limits that this broker's configs set for remote storage: quotas, and cache space for data read from it. */
 
 import { join } from "../../log/files/paths.ts";
 import type { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -33,7 +33,7 @@ export class StoreLimits {
       INDEXES_FILE,
       () => config.get("remote.log.index.file.cache.total.size.bytes"),
     );
-    // A folder has a cache already: that of the system.
+    // A folder already has a cache: the operating system's.
     const isFolder = config.get("remote.storage.url")?.startsWith("file:") === true;
     const batches = isFolder
       ? null

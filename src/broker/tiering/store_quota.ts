@@ -1,12 +1,12 @@
 /**
- * How many bytes a second go to remote storage, or come from it (KIP-956). As in Kafka, what has begun is finished, and
- * the next waits until the rate is below the limit again.
+ * Limits the bytes per second that are written to or read from remote storage (KIP-956). As in Kafka, a running
+ * transfer finishes, and the next transfer waits until the rate is below the limit again.
  */
 
 import type { Clock, Timers } from "../../platform/platform.ts";
 import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rate.ts";
 
-/** Waits are cut into these, so that another limit acts soon. */
+/** Waits are split into pieces of this length, so that a changed limit takes effect soon. */
 const LONGEST_WAIT_MS = 1_000;
 
 export class StoreQuota {

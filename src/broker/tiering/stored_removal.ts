@@ -1,4 +1,4 @@
-/** Removes a partition's segments from remote storage after its topic has disabled it (KIP-950). */
+/** Removes a partition's segments from remote storage after its topic has disabled remote storage (KIP-950). */
 
 import type { Random } from "../../platform/platform.ts";
 import { newObjectId } from "../../tier/history/history.ts";
@@ -29,12 +29,12 @@ export class StoredRemoval {
     this.#beganMs = parts.clock.monotonicMs();
   }
 
-  /** Resolves when nothing is being removed: only then may anything be counted on again. */
+  /** Resolves when no removal is in progress. Only then can the stored data be relied on again. */
   get whenIdle(): Promise<void> {
     return this.#running.catch(() => {});
   }
 
-  /** Removes all segments, and in a later call those whose upload ended late. Throws StoreError. */
+  /** Removes all segments; a later call removes segments whose upload finished late. Throws StoreError. */
   work(): Promise<void> {
     const { clock, times } = this.#parts;
     const isNew = (this.#doneMs ?? 0) - this.#beganMs < times.listingMs;
@@ -62,8 +62,9 @@ export class StoredRemoval {
   }
 
   /**
-   * Records that the stored records are deleted, and resolves with the key of a new marker. If the topic turns remote
-   * storage on before all objects are removed, nobody must repair the rest or miss the others.
+   * Records that the stored records are deleted, and resolves with the key of a new marker. If the topic enables remote
+   * storage before all objects are removed, the remaining objects must not be repaired, and the removed ones must not
+   * count as missing.
    */
   async #markStart(keys: readonly string[]): Promise<string[]> {
     const { store, rights, random } = this.#parts;

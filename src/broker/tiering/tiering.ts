@@ -1,7 +1,7 @@
 /**
- * Moves closed segments of the partitions that this broker leads to a store, and back to those who read them (KIP-405).
- * Each partition has its turn every `remote.log.manager.task.interval.ms`; what fails is tried again by itself, later
- * each time, and until then the disk keeps what the store has not got.
+ * Moves closed segments of the partitions that this broker leads to a store, and reads them back for consumers
+ * (KIP-405). Each partition is processed every `remote.log.manager.task.interval.ms`. Failed work is retried
+ * automatically with a growing back-off; until it succeeds, the disk keeps the segments that the store lacks.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -55,7 +55,7 @@ interface Task {
   failures: number;
   /** Why the last try failed; null when it did not. */
   reason: string | null;
-  /** Until its next turn; null while it has one or waits for it. */
+  /** The timer for the next run; null while the task is running or queued. */
   timer: Timer | null;
 }
 
@@ -66,13 +66,13 @@ export class Tiering {
   readonly #tasks = new Map<Partition, Task>();
   /** The leader epochs in which partitions were led here without remote storage. */
   readonly #plain = new WeakMap<Partition, number>();
-  /** Those that may be such, until the configs of the same metadata are known, too. */
+  /** Partitions that may have no remote storage; undecided until the configs of the same metadata are known, too. */
   readonly #maybePlain = new Set<Partition>();
   /** Removals, finished or not, of partitions that are led here. */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
   readonly #changes: ChangesWriter;
-  /** Those whose turn it is, as soon as others are done. */
+  /** Tasks that are due, and run as soon as others are done. */
   readonly #waiting: Task[] = [];
   #running = 0;
   #timer: Timer;
@@ -100,7 +100,7 @@ export class Tiering {
     this.#timer = this.#lookLater();
   }
 
-  /** A partition is here, has another role or other configs. */
+  /** A partition was added to this broker, or its role or configs have changed. */
   onRole(partition: Partition): void {
     const task = this.#tasks.get(partition);
     const { config } = partition.log;
@@ -163,7 +163,8 @@ export class Tiering {
     this.#timer.cancel();
     for (const { tier, timer } of this.#tasks.values()) {
       timer?.cancel();
-      // The partition keeps it: without one, fetches that wait for the store would be told that their records are gone.
+      // The partition keeps its tier: without a tier, fetches that wait for the store would get an error that their
+      // records are gone.
       tier.close();
     }
     this.#context.memory.close();
@@ -192,7 +193,7 @@ export class Tiering {
     for (const partition of this.#parts.replicas.partitions()) this.onRole(partition);
   }
 
-  /** The same after a while: the configs of brokers change, too. */
+  /** Checks all partitions again after a delay, because broker configs change, too. */
   #lookLater(): Timer {
     const { config, platform: { timers } } = this.#parts;
     return timers.after(config.get("remote.log.manager.task.interval.ms"), () => {

@@ -1,16 +1,18 @@
-/** Asks a transaction's coordinator whether a partition may be written to, in step with the appends there. */
+/**
+ * Checks with a transaction's coordinator whether a partition may be written to, synchronized with the appends to that
+ * partition.
+ */
 
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 
-/** How often the coordinator is asked for one batch. */
+/** The maximum number of coordinator requests for one batch. */
 const MAX_ATTEMPTS = 5;
 
 /**
- * Resolves with the transaction state for the append, or with the coordinator's refusal. A marker that is written
- * meanwhile invalidates the answer, which may be about the previous transaction, so the coordinator is asked again.
- * `start` returns a guard, which stays the same while it is valid, and null once the transaction is open in the
- * partition.
+ * Resolves with the transaction state for the append, or with the coordinator's error. A marker that is written in the
+ * meantime invalidates the response, which may refer to the previous transaction, so the request is repeated. `start`
+ * returns a guard, which stays the same while it is valid, and null once the transaction is open in the partition.
  */
 export async function admission(
   first: VerificationGuard,

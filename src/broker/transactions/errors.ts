@@ -1,4 +1,4 @@
-/** Maps the errors of transactions to those that a client knows. */
+/** Maps transaction errors to the error codes that a client knows. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 

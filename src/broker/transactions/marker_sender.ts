@@ -1,6 +1,6 @@
 /**
- * Brings the markers of decided transactions to the leaders of their partitions, until each partition has its marker
- * or is deleted. All markers that one turn of the loop decides go to another broker in one request.
+ * Sends the markers of decided transactions to the leaders of their partitions, until each partition has its marker or
+ * is deleted. All markers of one event loop turn for another broker are sent in one request.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -25,7 +25,7 @@ export interface MarkerSenderParts extends Pick<BrokerContext, "nodeId" | "metad
   readonly writeLocally: (request: WriteTxnMarkersRequest) => Promise<WriteTxnMarkersResponse>;
 }
 
-/** The markers of one transaction, and what to call when all are written. */
+/** The markers of one transaction, and the callback for when all are written. */
 export interface MarkerJob {
   readonly markers: Markers;
   /** The epoch in which the coordinator leads its partition; null when it no longer leads, which ends the job. */
@@ -33,7 +33,7 @@ export interface MarkerJob {
   readonly onWritten: (partitions: readonly TopicPartition[]) => void;
 }
 
-/** Partitions of one job that go the same way. */
+/** Partitions of one job that have the same destination. */
 interface Share {
   readonly job: MarkerJob;
   readonly partitions: TopicPartition[];
@@ -42,7 +42,7 @@ interface Share {
 
 const FIRST_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 1_000;
-/** How long to wait before a marker is sent again that a partition has refused as outdated. */
+/** The delay before resending a marker that a partition has rejected as outdated. */
 const FENCED_BACKOFF_MS = 30_000;
 
 export class MarkerSender {
@@ -82,7 +82,7 @@ export class MarkerSender {
     const outgoing = this.#outgoing;
     this.#outgoing = new Map();
     for (const [leader, shares] of outgoing) {
-      // On this broker no transaction waits until the partitions of another one are replicated.
+      // On this broker, a transaction does not wait for the replication of another transaction's partitions.
       const requests = leader === this.#parts.nodeId ? shares.map((share) => [share]) : [shares];
       for (const request of requests) void this.#deliver(leader, request);
     }
@@ -132,7 +132,7 @@ export class MarkerSender {
     if (fenced.length > 0) this.#retry({ ...share, partitions: fenced }, FENCED_BACKOFF_MS);
   }
 
-  /** Only an old coordinator should come here; while a current one does, its client waits. */
+  /** Only an old coordinator should reach this point; if a current coordinator does, its client has to wait. */
   #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
     this.#parts.logger.warn("a partition rejected a transaction marker", {
       transactionalId: job.markers.transactionalId,

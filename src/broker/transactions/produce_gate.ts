@@ -1,7 +1,7 @@
 /**
- * Admits records of transactions to partitions only while the transaction is open and its coordinator knows the
- * partition, because otherwise nobody would end the transaction there (KIP-890). The first batch of a transaction in
- * a partition asks the coordinator; requests behind it on the same connection wait.
+ * Admits transactional records to a partition only while the transaction is open and its coordinator knows the
+ * partition; otherwise nobody would end the transaction there (KIP-890). The first batch of a transaction in a
+ * partition is verified with the coordinator; later requests on the same connection wait.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -32,7 +32,10 @@ interface Question {
   readonly topic: string;
   /** The transaction state for the append. */
   readonly guard: VerificationGuard;
-  /** Gives the same while it is valid, and another once a marker came; null when the transaction is open there. */
+  /**
+   * Returns the same guard while it is valid, and a new guard after a marker; null when the transaction is open in the
+   * partition.
+   */
   readonly start: () => VerificationGuard | null;
 }
 
@@ -46,8 +49,8 @@ export function topicNameIn(
 }
 
 /**
- * The coordinator's answers for partitions where the transaction is not known to be open, and errors for those that are
- * not led here: they may be by the time of the append, and nobody was asked about them.
+ * The coordinator's results for partitions where the transaction is not known to be open. Partitions that this broker
+ * does not lead get an error: it may lead them by the time of the append, and they were not verified.
  */
 export function* admitTransaction(
   broker: BrokerContext,
@@ -72,7 +75,10 @@ export function* admitTransaction(
   return admissions;
 }
 
-/** The partitions where the transaction is not known to be open. Those that are not led here get their `admissions`. */
+/**
+ * The partitions where the transaction is not known to be open. Partitions that this broker does not lead get their
+ * result in `admissions`.
+ */
 function questionsOf(
   broker: BrokerContext,
   { topicData }: ProduceRequest,
@@ -104,7 +110,7 @@ function questionsOf(
   return questions;
 }
 
-/** The error code for a producer. Old producers would give up at some codes after which they only have to retry. */
+/** The error code for a producer. Old producers would give up on some codes that only require a retry. */
 function toProducer(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:

@@ -73,7 +73,9 @@ export class TransactionCoordinator {
     return this.#parts.metadata.image.features.get(TRANSACTION_VERSION) ?? 0;
   }
 
-  /** Sends a request to the shard of a transactional id; refuses when it is led elsewhere. */
+  /**
+   * Sends a request to the shard of a transactional id; rejects the request when this broker does not lead the shard.
+   */
   async ask(request: WithoutToken<TransactionRequest>): Promise<TransactionResponse> {
     const refuse = (errorCode: number) => ({ errorCode, producerId: -1, producerEpoch: -1 });
     if (request.transactionalId === "") return refuse(ErrorCode.INVALID_REQUEST);
@@ -82,7 +84,7 @@ export class TransactionCoordinator {
     const answer = await shard.request(request);
     const { producerIds } = this.#parts;
     if (answer.errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || !producerIds.isEmpty) return answer;
-    // It needed a producer id, for which a shard cannot wait in the middle of a step.
+    // The request needed a producer id, and a shard cannot wait for one in the middle of a step.
     await producerIds.refill();
     return await shard.request(request);
   }
@@ -96,7 +98,7 @@ export class TransactionCoordinator {
     return runner.shard.find(transactionalId) ?? ErrorCode.TRANSACTIONAL_ID_NOT_FOUND;
   }
 
-  /** Whether partitions are in the open transaction of a producer, as error codes in their order. */
+  /** Checks whether partitions are in the open transaction of a producer; returns an error code for each, in order. */
   look(transactionalId: string, producer: Producer, topics: readonly TopicPartitions[]): readonly number[] {
     const runner = this.shards.shardOf(transactionalId);
     if (runner?.isLoaded === true) return runner.shard.verify(transactionalId, producer, topics);
@@ -107,7 +109,7 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Asks the coordinator, on whichever broker, whether a transaction may write to a partition that is led here
+   * Checks with the coordinator, local or remote, whether a transaction may write to a partition that this broker leads
    * (KIP-890). Resolves with an error code.
    */
   async verify(question: Question): Promise<number> {

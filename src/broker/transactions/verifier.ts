@@ -1,7 +1,7 @@
 /**
- * Asks the coordinator of a transaction, on whichever broker, whether a partition may be written to (KIP-890). For
- * clients of the first protocol it only checks; for those of the second it adds the partition to the transaction. All
- * questions of one turn of the event loop for the same broker are sent in one request.
+ * Checks with the coordinator of a transaction, local or remote, whether a partition may be written to (KIP-890). For
+ * clients of the first protocol it only verifies; for clients of the second it adds the partition to the transaction.
+ * All verifications of one event loop turn for the same broker are sent in one request.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -33,13 +33,13 @@ export interface VerifierParts
   readonly peers: Peers;
   /** The broker that coordinates a transactional id; null when there is none now. */
   readonly leaderFor: (transactionalId: string) => NodeId | null;
-  /** Asks the coordinator on this broker. */
+  /** Sends the request to the coordinator on this broker. */
   readonly askLocally: (request: AddPartitionsToTxnRequest) => Promise<AddPartitionsToTxnResponse>;
 }
 
 type Transaction = NonNullable<AddPartitionsToTxnRequest["transactions"]>[number];
 
-/** The questions about one transaction that go together. */
+/** Verification requests batched for one transaction. */
 interface Bundle {
   readonly question: Question;
   readonly partitions: Map<string, Set<number>>;
@@ -56,8 +56,8 @@ export class Verifier {
   }
 
   /**
-   * Resolves with NONE when the partition may be written to. While the previous transaction is still ending, it is
-   * asked again, for at most `add.partitions.to.txn.retry.backoff.max.ms`.
+   * Resolves with NONE when the partition may be written to. While the previous transaction is still ending, the
+   * request is retried for at most `add.partitions.to.txn.retry.backoff.max.ms`.
    */
   async verify(question: Question): Promise<number> {
     const { config, clock, timers } = this.#parts;
@@ -96,7 +96,7 @@ export class Verifier {
       const requests: Map<string, Bundle>[] = [];
       for (const bundle of bundles.values()) {
         const { transactionalId } = bundle.question;
-        // The coordinator on this broker answers each separately, so none waits for the others.
+        // The coordinator on this broker handles each transaction separately, so none waits for the others.
         const request = coordinator === this.#parts.nodeId
           ? undefined
           : requests.find((one) => !one.has(transactionalId));

@@ -20,7 +20,7 @@ import { httpStore } from "./http_store.ts";
 
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
-/** Connects to the cluster and, on demand, to its registry. The notes are printed at the end. */
+/** Connects to the cluster and, on demand, to its schema registry. The notes are printed at the end. */
 async function withTarget<T>(
   options: RegistryOptions,
   context: CliContext,
@@ -102,11 +102,11 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
     return await exportCluster(target, SECTION_NAMES.filter((name) => withSchemas || name !== "schemas"));
   });
   const { stdout } = context.process;
-  // A file gets every character of a schema as it is.
+  // Output to a file keeps every character of a schema unchanged.
   await (stdout.isTerminal ? print(context, text) : stdout.write(encodeUtf8(text)));
 }
 
-/** Whether the cluster has schemas, and tells the address of their registry. */
+/** Whether the cluster has schemas and reports the address of their registry. */
 async function hasOwnRegistry({ cluster, schemas, note }: Target): Promise<boolean> {
   await cluster.refresh(["_schemas"]);
   if (cluster.known("_schemas") === undefined) return false;

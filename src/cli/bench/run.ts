@@ -93,7 +93,10 @@ function stamped(size: number, sentMs: number): Uint8Array {
   return value;
 }
 
-/** Reads new records from now on. The result waits for the last ones, but not for ever, and tells what came. */
+/**
+ * Reads new records from now on. The result waits for the last records, with a timeout, and reports the records
+ * received.
+ */
 async function startReading(
   cluster: Cluster,
   { topic, size }: BenchOptions,

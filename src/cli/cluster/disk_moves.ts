@@ -41,7 +41,7 @@ function reasonOf(errorCode: number): string | null {
     : null;
 }
 
-/** Waits until no copy of these replicas grows any more, then removes the throttle. */
+/** Waits until no copy of these replicas is in progress, then removes the throttle. */
 function waitForDisks(
   cluster: Cluster,
   wanted: readonly DirectoryWanted[],

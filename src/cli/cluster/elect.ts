@@ -62,7 +62,7 @@ export const electCommand = defineCommand({
       const outcomes = await electLeaders(cluster, preferred ? "preferred" : "unclean", places);
       const elected = outcomes.filter((one) => one.errorCode === ErrorCode.NONE);
       await showLeaders(cluster, elected, context);
-      // A partition that is led as it should be is no failure.
+      // A partition that already has the right leader is not a failure.
       const others = outcomes.filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED);
       return await exitCodeForOutcomes((name) => `elect a leader of ${name}`, others, context);
     });

@@ -84,7 +84,7 @@ export const reassignCommand = defineCommand({
       const moves = await plan(cluster, complete);
       await printMoves(moves, context);
       if (options.execute) {
-        // First, so that new replicas are created in the wanted directory.
+        // Do this first, so that new replicas are created in the requested directory.
         const code = await moveBetweenDisks(cluster, directories, options, context);
         return Math.max(code, await movePartitions(cluster, moves, options, context));
       }

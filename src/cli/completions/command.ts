@@ -1,4 +1,4 @@
-/** `sluice completions`: prints what makes a shell complete the words of this program. */
+/** `sluice completions`: prints the shell completion script for this program. */
 
 import { type Command, defineCommand } from "../command.ts";
 import type { Group } from "../command_tree.ts";

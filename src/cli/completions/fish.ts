@@ -78,7 +78,7 @@ function valueSpec(values: Values): string {
   }
 }
 
-/** Files are completed only where nothing else is. */
+/** Files are completed only where there are no other completions. */
 function argumentSpec(values: Values): string {
   return values.kind === "anything" ? "-f" : valueSpec(values).replace(/^-[xr] /, "");
 }

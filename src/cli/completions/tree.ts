@@ -32,7 +32,7 @@ export interface WordOption {
   readonly values: Values | null;
 }
 
-/** A command and what may follow it. */
+/** A command and the words that may follow it. */
 export interface WordLeaf {
   readonly name: string;
   readonly brief: string;
@@ -83,7 +83,7 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const options = docs.sections.flatMap((section) => section.options).map(optionWords);
   const [argument, ...others] = docs.arguments;
   const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices);
-  // New things have no names to complete, and only the first argument can be such a new name.
+  // The name of a new resource cannot be completed, and only the first argument can be such a name.
   const isOther = values?.kind === "names" && (name === "create" || others.length > 0);
   return {
     name,

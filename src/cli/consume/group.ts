@@ -42,7 +42,7 @@ export async function runGroupConsume(
   const interrupts = listenForInterrupts(context);
   try {
     return await withCluster(options, context, async (cluster) => {
-      // A topic that is not there is a mistake now, though a group could wait for it.
+      // A missing topic is an error here, although a group could wait for it.
       const mayCome = { mayCome: !options.exit };
       const topics = [...new Set(await matchingTopics(cluster, options.topics, mayCome))];
       for (const topic of topics) await interrupts.orAsked(cluster.topic(topic));
@@ -62,10 +62,10 @@ class GroupReader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
-  /** Where reading ends with --exit, for the partitions of this member that have not come there. */
+  /** The end offsets for --exit, for the partitions of this member that have not reached them yet. */
   readonly #ends = new Map<string, number>();
   #topics: readonly string[];
-  /** Whether the group has given out its partitions, of which this member may have none. */
+  /** Whether the group has assigned its partitions; this member may have none. */
   #hasJoined = false;
 
   constructor(
@@ -93,7 +93,7 @@ class GroupReader {
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
-          // Nothing may ever come that would end the wait for records.
+          // Possibly no record will ever arrive to end the wait.
           if (this.#endAt(place, to) && this.#isDone) void this.#consumer.close();
         },
       },
@@ -117,7 +117,7 @@ class GroupReader {
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.orAsked(this.#take(fetched));
-        // Decoding may take long. What was printed until now counts, and nothing more is.
+        // Decoding may take long. The records printed so far count, and no more are printed.
         if (upTo === undefined) this.#output.close();
         await this.#output.flush();
         this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);
@@ -131,7 +131,7 @@ class GroupReader {
     }
   }
 
-  /** Takes up topics that match by now, and gives up those that are gone. */
+  /** Adds topics that now match, and drops topics that are gone. */
   async #followPatterns(): Promise<void> {
     const found = await matchingTopics(this.#cluster, this.#options.topics, { mayCome: true });
     const topics = [...new Set(found)];
@@ -161,17 +161,17 @@ class GroupReader {
     if (places.length > 0) this.#tell("reads", partitions);
     if (!this.#options.exit) return;
     if (places.length > 0) await this.#findEnds(places);
-    // Other members may have all partitions. Only with this assignor they may still have to give some up.
+    // Other members may have all partitions. Only with this assignor may they still have to give some up.
     else if (!this.#hasJoined && this.#options.assignor === "cooperative-sticky") return;
     else if (!this.#hasJoined) {
       await sayLine(this.#context, "all partitions are assigned to other members of the group");
     }
     this.#hasJoined = true;
-    // Nothing may ever come that would end the wait for records.
+    // Possibly no record will ever arrive to end the wait.
     if (this.#isDone) void this.#consumer.close();
   }
 
-  /** Notes where reading of new partitions ends, unless they are there already. */
+  /** Records the end offsets of new partitions, unless the partitions have already reached them. */
   async #findEnds(places: readonly TopicPartition[]): Promise<void> {
     const isolation = isolationOf(this.#options);
     const [ends, bounds] = await Promise.all([
@@ -182,7 +182,7 @@ class GroupReader {
       const end = ends[index]!;
       const { startOffset, endOffset } = bounds[index]!;
       const position = this.#consumer.position(place) ?? 0;
-      // What the group has committed may be gone: then the consumer goes on at the start.
+      // The records at the committed offset may be deleted; the consumer then continues at the start.
       const isThere = position >= startOffset && position <= endOffset;
       if ((isThere ? position : startOffset) < end) this.#ends.set(keyOf(place), end);
     }

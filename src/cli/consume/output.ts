@@ -1,4 +1,4 @@
-/** Prints records, those with a schema as JSON; those that came together are written together. */
+/** Prints records; a record with a schema is printed as JSON. Records that arrived together are written together. */
 
 import type { Filter } from "../../admin/records/filter.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -24,10 +24,10 @@ import type { RecordPrinter } from "../shared/records/format.ts";
 const OUTPUT_BYTES = 256 * 1024;
 /** How long records wait for their schemas, in milliseconds. */
 const SCHEMA_TIMEOUT_MS = 10_000;
-/** How many different problems of records are told. */
+/** The maximum number of different record problems to report. */
 const MAX_TOLD = 20;
 
-/** Says that the records which were to be printed next are gone. */
+/** Reports that the next records to print are gone. */
 export function tellReset(
   context: CliContext,
   place: TopicPartition,
@@ -38,7 +38,7 @@ export function tellReset(
 }
 
 export class RecordOutput {
-  /** How far the last {@link take} has come. */
+  /** The offset that the last {@link take} has reached. */
   printedUpTo = 0;
   readonly #print: RecordPrinter;
   readonly #options: ConsumeOptions;
@@ -133,7 +133,7 @@ export class RecordOutput {
     return upTo;
   }
 
-  /** Each kind of problem is told once: messages that differ only in their values are of one kind. */
+  /** Each kind of problem is reported once: messages that differ only in their values count as one kind. */
   #tell(
     { json, schema, problem }: Decoded,
     part: RecordPart,

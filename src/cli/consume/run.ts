@@ -58,7 +58,7 @@ async function whereToBegin(
   return points.map((one, index) => ({
     ...one,
     offset: Math.min(Math.max(one.offset, one.startOffset), one.endOffset),
-    // Without --exit, the records before the place of --until may still come.
+    // Without --exit, records before the --until position may still arrive.
     endOffset: options.exit ? Math.min(stops[index]!, one.endOffset) : stops[index]!,
   }));
 }
@@ -91,7 +91,7 @@ class Reader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
-  /** Where reading ends, for the partitions that have not come there. */
+  /** The end offsets of the partitions that have not reached them yet. */
   readonly #ends = new Map<string, number>();
   /** The partitions that were found so far. */
   readonly #found = new Map<string, TopicPartition>();
@@ -110,7 +110,7 @@ class Reader {
       isolation: isolationOf(options),
       mayVanish: (topic) => {
         if (hasEnds(options) || options.topics.includes(topic)) return false;
-        // Another one of this name would be new.
+        // A later partition with this name would count as new.
         for (const [key, place] of this.#found) {
           if (place.topic === topic && this.#found.delete(key)) this.#fetcher.remove(place);
         }
@@ -119,7 +119,7 @@ class Reader {
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
         this.#endAt(place, to);
-        // Nothing may ever come that would end the wait for records.
+        // Possibly no record will ever arrive to end the wait.
         if (this.#isDone) this.#fetcher.close();
       },
     });
@@ -166,7 +166,7 @@ class Reader {
     }
   }
 
-  /** Lets reading end when the time of --until has come. */
+  /** Ends reading at the time of --until. */
   #endInTime(): Timer | null {
     if (this.#endOfWaitingMs === Infinity) return null;
     const { clock, timers } = this.#context.platform;
@@ -221,7 +221,7 @@ class Reader {
     this.#endAt(fetched, fetched.nextOffset);
   }
 
-  /** Reads no more of a partition that has come to its end with `offset`. */
+  /** Stops reading a partition if `offset` has reached its end. */
   #endAt(place: TopicPartition, offset: number): void {
     this.#positions.set(keyOf(place), offset);
     if (offset < (this.#ends.get(keyOf(place)) ?? Infinity)) return;

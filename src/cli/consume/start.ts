@@ -5,12 +5,12 @@ import type { Isolation } from "../../client/offsets.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import type { ConsumeOptions } from "./command.ts";
 
-/** Whether every partition is read up to an end only. */
+/** Whether reading has an end in every partition. */
 export function hasEnds({ exit, until }: ConsumeOptions): boolean {
   return exit || until !== undefined;
 }
 
-/** The time up to which records are read that have not come yet, by the wall clock; Infinity without one. */
+/** The wall-clock time until which new records are awaited; Infinity without such a time. */
 export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Long {
   return !exit && until?.at === "time" && until.timestampMs > nowMs ? until.timestampMs : Infinity;
 }

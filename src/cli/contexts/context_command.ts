@@ -1,4 +1,4 @@
-/** `sluice context list | set | use | remove`: clusters under names of their own. */
+/** `sluice context list | set | use | remove`: named clusters. */
 
 import { ClientConfig } from "../../config/client_config.ts";
 import { formatProperties, parseProperties } from "../../config/sources/properties_file.ts";
@@ -46,7 +46,7 @@ export const listCommand = defineCommand({
   },
 });
 
-/** The connection flags in a form that holds in every directory, with the password if there is one. */
+/** The connection flags in a form that works from any directory, with the password if there is one. */
 async function keptSettings(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
   const { clientSettings } = await import("../shared/connection/access.ts");
   const settings = clientSettings(options, context);

@@ -1,4 +1,4 @@
-/** The clusters of `sluice dashboard`, and the access to each: with the command's login, or with that of a user. */
+/** The clusters of `sluice dashboard`, and the access to each: with the command's login, or with a user's login. */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { AccessFor } from "../../http/remote/logins.ts";
@@ -18,7 +18,7 @@ import { openRegistry } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
-/** The cluster that flags or variables name; otherwise all contexts, first the one in use. */
+/** The cluster that flags or variables name; otherwise all contexts, with the current context first. */
 export async function clustersOf(
   given: DashboardOptions,
   context: CliContext,
@@ -35,7 +35,7 @@ export async function clustersOf(
     first === undefined ? options : { ...options, clientConfig: contextFile(first, context) },
   );
   if (first === undefined) {
-    // Any login gives the addresses.
+    // The addresses are the same for any login.
     const { options: { bootstrap } } = typeof access === "function" ? await access("nobody", "none") : access;
     return [{ name: formatAddress(bootstrap[0]!).replaceAll(/[^\w.:-]/g, ""), access }];
   }

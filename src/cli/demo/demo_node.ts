@@ -1,6 +1,7 @@
 /**
- * A node of a demo cluster, in a process of its own: a broker as `sluice broker` runs it, on a network that its keeper
- * can cut. The keeper talks to it on standard input, a word a line; when that ends, the keeper has, and so does it.
+ * A node of a demo cluster, in its own process: a broker as `sluice broker` runs it, on a network that its keeper can
+ * disconnect. The keeper sends one word per line on standard input. When that input ends, the keeper has exited, and
+ * the node exits too.
  */
 
 import { assert } from "../../core/assert.ts";

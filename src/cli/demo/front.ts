@@ -1,6 +1,6 @@
 /**
- * The one address of a demo cluster's dashboard: it serves the page and the laboratory itself and passes everything
- * else to a node that is well, so that the page outlives every node that is killed before it.
+ * The single address of a demo cluster's dashboard. It serves the page and the laboratory itself and proxies everything
+ * else to a healthy node, so that the page keeps working when nodes are killed.
  */
 
 import { Hono } from "hono";
@@ -25,7 +25,7 @@ const actions: readonly DemoAction[] = [
   "heal",
 ];
 
-/** Headers that are of one connection, or of the server before. */
+/** Headers that belong to one connection, or to the previous server. */
 const HOP_HEADERS = [
   "connection",
   "keep-alive",
@@ -52,7 +52,7 @@ export class Front {
     this.#nodes = nodes;
   }
 
-  /** Registers everything. Apart from the constructor, because the keeper needs the front as well. */
+  /** Registers everything. Separate from the constructor, because the keeper needs the front as well. */
   serve(control: DemoControl): void {
     this.app.onError((error, { req }) => {
       const problem = error instanceof Problem
@@ -75,7 +75,7 @@ export class Front {
     this.app.all("*", ({ req }) => this.#pass(req.raw));
   }
 
-  /** Aborts the open requests at a node, so that their clients ask another one. */
+  /** Aborts the open requests at a node, so that their clients retry at another node. */
   abandon(node: KeptNode): void {
     for (const end of this.#underWay.get(node) ?? []) end();
   }
@@ -150,8 +150,8 @@ interface UnderWay {
 
 /**
  * Forwards a response body. Event streams may end at any time, because a node is killed or disconnected, and pages
- * reconnect. Any other interruption is an error. An abort signal of a request may not reach its body, so the body
- * gets it directly.
+ * reconnect. Any other interruption is an error. The abort signal of a request may not reach its body, so the signal is
+ * applied to the body directly.
  */
 function passedOn(
   from: ReadableStream<Uint8Array<ArrayBuffer>>,

@@ -53,7 +53,7 @@ export class KeptNode {
     return this.isReady && !this.isIsolated && !this.isFrozen;
   }
 
-  /** Starts it; resolves when it serves. Throws an `Error` with the end of its log when it does not. */
+  /** Starts the node; resolves when it serves. Throws an `Error` with the end of its log when the start fails. */
   async start(): Promise<void> {
     const { process, platform } = this.#parts;
     const environment = { [SETTINGS_VARIABLE]: JSON.stringify(this.#plan.settings) };

@@ -4,7 +4,7 @@ import type { Address, Network } from "../../platform/network/network.ts";
 import type { DemoOptions } from "./command.ts";
 
 const HOST = "127.0.0.1";
-/** Where clients are first looked for. */
+/** The first port to try for clients. */
 const FIRST_PORT = 9092;
 /** More voters than these only make the quorum slower. */
 const MAX_VOTERS = 3;
@@ -28,7 +28,7 @@ export interface PlannedNode {
   readonly http: Address;
 }
 
-/** Detects failures in seconds, so that there is something to see, and copies everything everywhere. */
+/** Configs that detect failures in seconds, so that the effects are visible, and replicate all data to all brokers. */
 function clusterConfigs(brokers: number): Record<string, string> {
   const replicas = String(Math.min(brokers, 3));
   return {

@@ -31,7 +31,8 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
   }
   const directory = process.makeTemporaryDirectory("sluice-demo-");
   const end = Promise.withResolvers<void>();
-  // One signal or several: ending takes no time worth interrupting, and would leave processes and data behind.
+  // Repeated signals act like one: the shutdown is too short to be worth interrupting, and an interruption would leave
+  // processes and data behind.
   const releases = (["SIGINT", "SIGTERM", "SIGHUP"] as const).map((signal) =>
     process.onSignal(signal, () => {
       if (signal !== "SIGHUP" || !process.outlivesTerminal) end.resolve();

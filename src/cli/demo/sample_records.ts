@@ -2,7 +2,7 @@
 
 import type { Random } from "../../platform/platform.ts";
 
-/** The topics, with how many records come a second on average. */
+/** The topics, with their average number of records per second. */
 export const sampleTopics = {
   "orders": { partitions: 6, perSecond: 30 },
   "payments": { partitions: 3, perSecond: 12 },

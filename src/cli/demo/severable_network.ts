@@ -1,7 +1,7 @@
 /**
  * A network that can be disconnected, for the failure laboratory: then nothing passes in either direction, as if a
  * switch had failed. Connections stay open and wait, as with TCP; new ones are not established. Listeners for clients
- * are not affected, so that users can see the answers of a disconnected node.
+ * are not affected, so that users can see the responses of a disconnected node.
  */
 
 import {
@@ -33,7 +33,7 @@ export class SeverableNetwork implements Network {
     this.#peerPorts = new Set(peerPorts);
   }
 
-  /** Lets nothing pass any more. */
+  /** Blocks all traffic. */
   cut(): void {
     this.#cut ??= Promise.withResolvers();
   }
@@ -83,11 +83,11 @@ export class SeverableNetwork implements Network {
       secured: inner.secured,
       async read(target) {
         const length = await inner.read(target);
-        // Bytes that came in the meantime have not got through yet.
+        // Bytes that arrived in the meantime count as not delivered yet.
         if (isCut()) await passes();
         return length;
       },
-      // Begins at once where it can: whoever closes the connection next has written.
+      // Starts the write immediately if possible, so that a caller that closes the connection next has already written.
       async write(bytes) {
         if (isCut()) await passes();
         await inner.write(bytes);

@@ -23,7 +23,7 @@ interface SampleGroup {
   readonly groupId: string;
   readonly topics: readonly SampleTopic[];
   readonly members: number;
-  /** How many seconds of each minute are spent elsewhere, so that lag builds up and shrinks again. */
+  /** How many seconds of each minute the group does not read, so that lag builds up and shrinks again. */
   readonly restSeconds: number;
 }
 
@@ -94,7 +94,7 @@ export class Traffic {
     this.#clusters.splice(this.#clusters.indexOf(cluster), 1);
   }
 
-  /** Does something again whenever it fails: nodes come and go here. */
+  /** Retries `work` whenever it fails, because nodes stop and start in the demo. */
   async #keepOn(work: () => Promise<void>): Promise<void> {
     while (!this.#isOver) {
       try {

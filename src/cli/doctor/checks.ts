@@ -1,4 +1,4 @@
-/** The checks, one function for each kind of problem. Without an answer a check never reports success. */
+/** The checks, one function for each kind of problem. Without a response a check never reports success. */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
 import { damagedReplicas } from "../../client/admin/losses.ts";
@@ -53,7 +53,7 @@ function controllers({ quorum }: ClusterOverview): Finding[] {
   const voters = quorum.replicas.filter(({ isVoter }) => isVoter);
   const leader = voters.find(({ id }) => id === quorum.leaderId);
   const followers = voters.filter(({ id }) => id !== quorum.leaderId);
-  // Both times are those of the leader's clock.
+  // Both times come from the leader's clock.
   const nowMs = leader?.lastCaughtUpMs ?? -1;
   const silent = followers.filter(({ lastFetchMs }) => nowMs - lastFetchMs > SILENT_VOTER_MS);
   const behind = followers.filter((one) => one.lag > MAX_LAG && !silent.includes(one));
@@ -173,7 +173,7 @@ function strays(dirs: readonly LogDirDescription[]): Finding[] {
   });
 }
 
-/** Nothing without partitions that have remote storage. */
+/** No findings unless a partition has remote storage. */
 function remoteStorage(dirs: readonly LogDirDescription[]): Finding[] {
   const check = "remote storage";
   const tiered = dirs.flatMap(({ replicas }) => replicas).filter(({ remote }) => remote !== null);

@@ -1,4 +1,4 @@
-/** Where `sluice group reset` moves a group to. */
+/** The target position of `sluice group reset`. */
 
 import { UsageError } from "../../core/errors.ts";
 import { valueOf } from "../shared/values/options.ts";

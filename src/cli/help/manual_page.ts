@@ -1,4 +1,6 @@
-/** Prints a page of the manual: headings in bold, tables as wide as the terminal, code as it can be copied. */
+/**
+ * Prints a page of the manual: headings in bold, tables as wide as the terminal, and code in a form that can be copied.
+ */
 
 import type { Block, Span, Text } from "../../manual/markdown.ts";
 import { type ManualPage, pageLinked, readPage } from "../../manual/pages.ts";
@@ -19,7 +21,7 @@ export async function printPage(page: ManualPage, context: CliContext): Promise<
   await print(context, text);
 }
 
-/** Headings begin to the left of all else, so that they stand out without bold letters too. */
+/** Headings are indented less than all other text, so that they stand out even without bold letters. */
 export function pageText(blocks: readonly Block[], { width, style }: PageOptions): string {
   const inner = { width: width - INDENT.length, style };
   const parts = blocks.map((block) =>
@@ -56,7 +58,7 @@ function linesOf(block: Block, options: PageOptions): string[] {
   }
 }
 
-/** An item of several blocks has empty lines around them. */
+/** In an item with several blocks, the blocks are surrounded by empty lines. */
 function itemLines(item: readonly Block[], mark: string, { width, style }: PageOptions): string[] {
   const inner = { width: width - mark.length, style };
   const lines = item.flatMap((block) => [...linesOf(block, inner), ...item.length > 1 ? [""] : []]);
@@ -67,7 +69,7 @@ function itemLines(item: readonly Block[], mark: string, { width, style }: PageO
 function wordsOf(text: Text, style: Style): Word[] {
   const hasStyles = style.bold("x") !== "x";
   const words: Word[] = [];
-  // Spans stand side by side: only a space between them ends a word.
+  // Adjacent spans are joined: only a space between them ends a word.
   let isOpen = false;
   for (const span of text) {
     const shown = span.kind === "code" && !hasStyles ? `\`${span.text}\`` : shownText(span);

@@ -1,4 +1,4 @@
-/** Prints what `--help` explains. */
+/** Prints the text of `--help`. */
 
 import type { Group, Leaf } from "../command_tree.ts";
 import { type CliContext, print } from "../context.ts";

@@ -38,7 +38,7 @@ export function tableLines({ heads, rows }: WordTable, options: PageOptions): st
   ]);
 }
 
-/** Takes from the widest columns what does not fit; null when all are at their least. */
+/** Shrinks the widest columns until the table fits; null when all columns are at their minimum width. */
 function fittingWidths(
   natural: readonly number[],
   least: readonly number[],
@@ -64,7 +64,10 @@ function rowLines(row: readonly Cell[], widths: readonly number[]): string[] {
     }).join(GAP).trimEnd());
 }
 
-/** The first cell on a line of its own, and below it the others with their heads, the one of the widest column last. */
+/**
+ * Prints the first cell on its own line, and the other cells below it with their headers; the cell of the widest column
+ * is last.
+ */
 function rowParagraph(
   { heads, row, widest }: { heads: readonly Cell[]; row: readonly Cell[]; widest: number },
   { width }: PageOptions,

@@ -6,7 +6,7 @@ export interface Word {
   readonly styled: string;
 }
 
-/** A text that nothing makes stand out, as words. */
+/** Splits a text without styles into words. */
 export function plainWords(text: string): Word[] {
   return text.split(/\s+/).filter((word) => word !== "").map((word) => ({ plain: word, styled: word }));
 }

@@ -1,4 +1,4 @@
-/** Refuses options of `sluice produce` that do not go together, or would do nothing. */
+/** Rejects options of `sluice produce` that conflict, or would have no effect. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { ProduceOptions } from "./command.ts";

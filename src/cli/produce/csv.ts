@@ -1,4 +1,7 @@
-/** Makes a JSON record of each row of CSV, with the names of its header line. Rows count as in a spreadsheet. */
+/**
+ * Converts each CSV row to a JSON record, with the field names from the header line. Rows are numbered as in a
+ * spreadsheet.
+ */
 
 import { CsvError, Parser } from "csv-parse";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -65,7 +68,7 @@ async function* rowsOf(
   if (error) throw error;
 }
 
-/** The text in pieces, of which the first one has the whole header line. */
+/** The text in pieces; the first piece contains the whole header line. */
 async function* textsOf(source: ByteSource, maxBytes: number): AsyncGenerator<string> {
   const decoder = new TextDecoder("utf-8", { fatal: true });
   const decode = (chunk?: Uint8Array) => {

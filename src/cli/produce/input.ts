@@ -52,7 +52,7 @@ const RETURN = 13;
 // deno-lint-ignore no-control-regex -- they tell binary data from text
 const BINARY = /[\x00-\x08\x0e-\x1f]/;
 
-/** Refuses text whose lines end with CR alone: it may be many records, or one such as a message of HL7. */
+/** Rejects text whose lines end with CR alone: it may be many records, or a single record such as an HL7 message. */
 function textLines(source: ByteSource, maxBytes: number): Lines {
   let [hasNewline, hasReturn] = [false, false];
   const reader = new LineReader({

@@ -1,4 +1,4 @@
-/** Makes records of lines. */
+/** Converts lines to records. */
 
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
@@ -24,8 +24,8 @@ const SPACE = 32;
 type Headers = NonNullable<ProducerRecord["headers"]>;
 
 /**
- * Makes a record of a line, null where nothing is in it; throws {@link UsageError} when it cannot be one. Its bytes may
- * be views of the line.
+ * Converts a line to a record; null for an empty line. Throws {@link UsageError} for an invalid line. The record's
+ * bytes may be views of the line.
  */
 export type RecordMaker = (line: Uint8Array) => Draft | null;
 
@@ -65,7 +65,7 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
   return (line) => {
     const at = indexOfBytes(line, separator);
     if (at < 0) {
-      // An empty line has no key to be a record of; editors and people leave some at the end.
+      // An empty line has no key, so it is not a record. Editors and people leave empty lines at the end.
       if (isBlank(line)) return null;
       throw new UsageError(`missing separator ${JSON.stringify(format.keySeparator)} between key and value`);
     }

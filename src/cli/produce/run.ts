@@ -28,14 +28,17 @@ const BATCH_BYTES = 131_072;
 /** The longest line when the topic's limit is unknown. */
 const MAX_RECORD_BYTES = 1_048_576;
 /**
- * How many times as long as its record a line of JSON may be: it has `\u0001` for a byte, or base64, and names the
+ * How many times longer than its record a JSON line may be: the line uses `\u0001` for a byte, or base64, and names the
  * fields of a value that has a schema.
  */
 const JSON_GROWTH = 16;
 /** How long a stopped command waits for the records that it has sent, in milliseconds. */
 const GRACE_MS = 3_000;
 const LINGER_MS = 5;
-/** After so many refusals of a batch the person is told why it takes longer; a new leader is found before. */
+/**
+ * After a batch is rejected this many times, the user sees the reason for the delay. A new leader is found in fewer
+ * attempts.
+ */
 const TOLD_AFTER_ATTEMPTS = 5;
 /** How many lines are sent in a turn of the event loop. */
 const LINES_PER_TURN = 5_000;
@@ -51,7 +54,7 @@ class Tally {
   bytes = 0;
   /** Whether the transaction was aborted, so that no record counts. */
   isAborted = false;
-  /** Whether the person knows that brokers refuse records for now. */
+  /** Whether the user was informed that brokers are temporarily rejecting records. */
   isRetryTold = false;
   /** The first reasons why records were not stored. */
   readonly reasons: string[] = [];
@@ -112,7 +115,7 @@ function isTyped({ file, values, template, whole }: ProduceOptions, { process }:
   return (file ?? values[0] ?? template) === undefined && !whole && process.stdin.isTerminal;
 }
 
-/** What all steps of sending need. */
+/** The dependencies of all sending steps. */
 interface Sending {
   readonly cluster: Cluster;
   readonly options: ProduceOptions;
@@ -120,11 +123,11 @@ interface Sending {
   readonly tally: Tally;
 }
 
-/** Sends every line; resolves with whether the person stopped it. */
+/** Sends every line; resolves with whether the user stopped the command. */
 async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<boolean> {
   const { cluster, options, context } = sending;
   const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
-  // Most people have no schemas: then what reads them is not loaded either.
+  // Most users have no schemas, and then the schema code is not loaded either.
   const writer = schemas.key || schemas.value
     ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
     : null;
@@ -155,7 +158,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
   }
 }
 
-/** What the records are made of, until the person stops it. */
+/** The source of the records, until the user stops the command. */
 interface Input {
   readonly lines: Lines;
   readonly maxLineBytes: number;
@@ -278,7 +281,7 @@ async function feed(
   }
 }
 
-/** Records from a topic with more partitions may be copied to one with fewer, where the key decides. */
+/** Records may be copied to a topic with fewer partitions; the key then determines the partition. */
 function placed(
   record: ProducerRecord,
   { topic, partition }: ProduceOptions,

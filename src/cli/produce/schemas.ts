@@ -61,14 +61,14 @@ export class RecordWriter {
     );
   }
 
-  /** The schema of a file; one that the subject has already keeps its id. */
+  /** The schema of a file; a schema that the subject already has keeps its id. */
   async #registered(file: string, part: RecordPart): Promise<Writer> {
     const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);
     if (this.#options.unregistered) return { id: null, schema };
     return { id: await this.#schemas.register(`${this.#options.topic}-${part}`, body), schema };
   }
 
-  /** For each draft its record, or why it does not fit. */
+  /** For each draft, its record or the reason why it does not match the schema. */
   async write(drafts: readonly Draft[]): Promise<(ProducerRecord | string)[]> {
     const [keys, values] = [await this.#encode(drafts, "key"), await this.#encode(drafts, "value")];
     return drafts.map((draft, index) => {

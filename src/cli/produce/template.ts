@@ -7,7 +7,7 @@ import type { Platform } from "../../platform/platform.ts";
 import { generatedLines, type Lines } from "../shared/records/lines.ts";
 
 type Services = Pick<Platform, "clock" | "random">;
-/** A part of the line with this number. */
+/** Returns one part of the line with the given number. */
 type Part = (number: number) => string | number;
 
 const BATCH_LINES = 1_000;

@@ -5,7 +5,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import type { Random } from "../../platform/platform.ts";
 
-/** The maximum of brokers by default, in milliseconds. */
+/** The default maximum of brokers, in milliseconds. */
 const TIMEOUT_MS = 900_000;
 
 /** Starts a transaction with an unused id. */
@@ -21,7 +21,7 @@ export async function endTransaction(transaction: Transaction, isWhole: boolean)
   await transaction.abort().catch(() => {});
 }
 
-/** Resolves as `work` does; when that fails, the transaction that it is for is aborted first. */
+/** Settles as `work` does; if `work` fails, its transaction is aborted first. */
 export async function orAbort(transaction: Transaction | undefined, work: Promise<void>): Promise<void> {
   try {
     await work;

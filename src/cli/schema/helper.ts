@@ -1,4 +1,4 @@
-/** `sluice schema-helper MS BYTES`: the process behind the fence of src/registry/fence. Only Sluice starts it. */
+/** `sluice schema-helper MS BYTES`: the isolated helper process of src/registry/fence. Only Sluice starts it. */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { systemClock } from "../../platform/adapters/system_time.ts";

@@ -1,4 +1,4 @@
-/** `sluice schema compatibility` and `sluice schema mode`: what a subject, or the whole registry, allows. */
+/** `sluice schema compatibility` and `sluice schema mode`: the rules of a subject, or of the whole registry. */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -73,12 +73,12 @@ export const modeCommand = defineCommand({
 interface Setting extends RegistryOptions {
   readonly subject: string | undefined;
   readonly unset: boolean;
-  /** With the new value; null when there is none. */
+  /** The request body with the new value; null when there is no new value. */
   readonly body: object | null;
   readonly query?: string;
 }
 
-/** `field` has the value in answers. */
+/** `field` is the response field that contains the value. */
 async function showOrChange(
   route: "config" | "mode",
   field: string,

@@ -67,7 +67,7 @@ export const importCommand = defineCommand({
   },
 });
 
-/** Exports of several subjects may be joined in any order; a schema needs those that it refers to. */
+/** Exports of several subjects may be concatenated in any order, but a schema needs the schemas that it references. */
 function referencesFirst(entries: readonly SchemaEntry[]): Iterable<SchemaEntry> {
   const nameOf = (subject: string, version: number) => `${version} ${subjectText(parseSubject(subject))}`;
   const byName = new Map(entries.map((one) => [nameOf(one.subject, one.version), one]));

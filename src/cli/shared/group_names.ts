@@ -11,7 +11,7 @@ export const groupNames = someArguments(
   message`Expected the name of at least one group.`,
 );
 
-/** A topic and the partitions of it that are meant; all when there are none. */
+/** A topic and its selected partitions; all partitions when none are listed. */
 export interface ChosenTopic {
   readonly topic: string;
   readonly partitions: readonly number[];

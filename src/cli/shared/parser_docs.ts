@@ -76,7 +76,7 @@ function argumentsIn(usage: Usage, isOptional = false, repeats = false): Omit<Ar
   });
 }
 
-/** The names of the options that are inside terms of a type: those that repeat, or those that may be left out. */
+/** The names of the options inside terms of one type: repeatable options, or optional ones. */
 function optionsBelow(type: "multiple" | "optional", usage: Usage, isBelow = false): Set<string> {
   const names = new Set<string>();
   for (const term of usage) {

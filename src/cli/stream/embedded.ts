@@ -201,7 +201,7 @@ class EmbeddedStream implements RunningStream {
     this.#emit("state", this.state = state);
   }
 
-  /** An error of a listener is no error of the program. */
+  /** An error in a listener is not an error of the program. */
   #emit<Name extends keyof StreamEvents>(event: Name, value: StreamEvents[Name]): void {
     const say = (text: string) =>
       void sayLine(this.#context, `${this.#applicationId}: ${text}`).catch(() => {});

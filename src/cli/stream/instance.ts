@@ -35,7 +35,7 @@ export async function withStreamConfig<O extends ConnectionOptions>(given: O, co
   return { options: { ...given, isOwnConfig: isStreamConfig }, settings, config: streamConfigOf(settings) };
 }
 
-/** Where stores are unless a flag or a config says otherwise; null when the user has no home directory. */
+/** The default directory of the state stores; null when the user has no home directory. */
 export function defaultStateDir({ process }: CliContext): string | null {
   const home = process.env("HOME");
   const base = process.env("XDG_STATE_HOME") || process.env("LOCALAPPDATA") ||
@@ -87,7 +87,9 @@ function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<S
   });
 }
 
-/** Null where stores are in memory, with a warning. Throws when a directory that the user has chosen cannot be used. */
+/**
+ * Null, with a warning, when the stores are in memory. Throws when a directory that the user has chosen cannot be used.
+ */
 async function stateDirectoryOf(
   { applicationId }: Topology,
   { chosen, logger, stateBytes }: { chosen: string | undefined; logger: Logger; stateBytes: number },
@@ -127,11 +129,11 @@ interface InstanceParts
   readonly topology: Topology;
   readonly options: InstanceOptions;
   readonly config: StreamConfig;
-  /** Takes the warnings; they are printed otherwise. */
+  /** Receives the warnings; without a logger they are printed. */
   readonly logger?: Logger;
 }
 
-/** Connects, and gives an instance to `run`. Closes all that it has opened when that has ended. */
+/** Connects, and passes an instance to `run`. Closes everything that it has opened when `run` has ended. */
 export async function withInstance<T>(
   { topology, options, config, logger: givenLogger, ...others }: InstanceParts,
   context: CliContext,

@@ -11,7 +11,10 @@ import { CommandError } from "../exit.ts";
 
 const LIBRARY = "sluice/stream";
 
-/** Throws {@link UsageError} when the file is missing or its letters would be misread, and else as `bundle` fails. */
+/**
+ * Throws {@link UsageError} when the file is missing or its characters would be decoded wrongly; otherwise throws the
+ * errors of `bundle`.
+ */
 async function bundled<T>(
   file: string,
   { platform: { disk }, process }: CliContext,
@@ -31,15 +34,18 @@ async function bundled<T>(
   }
 }
 
-/** The file and all that it imports as one module for other machines. It imports only the library and the runtime. */
+/**
+ * The file and all its imports, bundled as one module for other machines. The module imports only the library and the
+ * runtime.
+ */
 export async function programText(file: string, context: CliContext): Promise<string> {
   const options = { provided: LIBRARY, providedText: null };
   return (await bundled(file, context, (path) => bundleUserCode(path, options))).code;
 }
 
 /**
- * What the file declares. Throws `UsageError` when it is missing or declares nothing, and `CommandError` when it fails.
- * `code` is the file to import in its place, such as one with its {@link programText}.
+ * The declarations of the file. Throws `UsageError` when the file is missing or declares nothing, and `CommandError`
+ * when it fails. `code` is a file to import instead, such as one that contains the {@link programText}.
  */
 export async function loadProgram(file: string, context: CliContext, code = file): Promise<Program> {
   const run = await bundled(
@@ -61,7 +67,8 @@ export async function loadProgram(file: string, context: CliContext, code = file
 }
 
 /**
- * What to throw for an error outside of a record: one that comes from the user's file is explained with its place there.
+ * The error to throw for a failure outside of a record. An error from the user's file is explained with its location in
+ * that file.
  */
 export function placed(error: unknown): unknown {
   const calls = error instanceof CommandError ? [] : callsIn(error);

@@ -1,6 +1,6 @@
 /**
- * The values of records that `sluice consume --format json` has printed, as a running program gets them. The JSON of
- * Protobuf has 64-bit integers as text, and only the schema tells them from text with digits.
+ * The values of records that `sluice consume --format json` has printed, as a running program gets them. Protobuf's
+ * JSON has 64-bit integers as text, and only the schema distinguishes them from strings of digits.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -21,7 +21,7 @@ const DIGITS_AS_TEXT = /"-?\d{1,20}"/;
 export class PrintedValues {
   readonly #options: RegistryOptions;
   readonly #context: CliContext;
-  /** Null for those that could not be had. */
+  /** Null for schemas that could not be loaded. */
   readonly #schemas = new Map<SchemaName, Schema | null>();
   #hasWarned = false;
 

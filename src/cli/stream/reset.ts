@@ -47,7 +47,7 @@ export const resetCommand = defineCommand({
           `Stop its instances first; "sluice stream pause ${id}" stops a deployed program.`,
         ]);
       }
-      // The group goes first: the coordinator refuses that when an instance has just started.
+      // Delete the group first: the coordinator rejects the deletion when an instance has just started.
       const deleted = await admin.delete();
       if (deleted.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) {
         mustSucceed(`delete group "${id}"`, deleted);
@@ -63,7 +63,7 @@ export const resetCommand = defineCommand({
   },
 });
 
-/** The internal topics of an application. The one that names the others is last, so that a reset can be repeated. */
+/** The internal topics of an application. The topic that lists the others is last, so that a reset can be repeated. */
 async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
   const existing = (await listTopics(cluster)).map(({ name }) => name);
   const own = (await readApplication(cluster, id))?.topics ?? await guessedTopics(cluster, id, existing);
@@ -71,7 +71,7 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
     .filter((topic) => topic.startsWith(`${id}-`) && existing.includes(topic));
 }
 
-/** For an application of an earlier release. The topics of "orders-eu" begin like those of "orders". */
+/** For an application of an earlier release. The topics of "orders-eu" have the same prefix as those of "orders". */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);
   if (!groups.includes(id)) return [];

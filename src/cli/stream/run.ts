@@ -16,7 +16,7 @@ import { KeptProgram } from "../shared/programs/kept_program.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
 import type { StreamRunOptions } from "./run_command.ts";
 
-/** The name of an application: the one that was chosen with `flag`, or that of its file. */
+/** The name of an application: the name given with `flag`, or the name of its file. */
 export function applicationIdOf(chosen: string | undefined, file: string, flag: string): string {
   return checkedApplicationId(chosen ?? parse(file).name, `${flag} NAME`);
 }
@@ -59,7 +59,7 @@ async function runProgram(
     ...kept === null ? {} : { stateBytes: kept.stateBytes },
   };
   return await withInstance(parts, context, async (instance) => {
-    // A broker that is killed cannot remove what it has written for the program.
+    // A broker that is killed cannot remove the files that it has written for the program.
     if (kept !== null) context.platform.disk.remove(dirname(options.file));
     const interrupts = listenForInterrupts(context, () => {
       isStopping = true;
@@ -79,7 +79,7 @@ async function runProgram(
   });
 }
 
-/** Advice for an error that ends the program, with what following it costs. */
+/** Advice for an error that ends the program, with the cost of following the advice. */
 function adviceFor(error: unknown): string[] {
   if (error instanceof DatabaseError) {
     return [

@@ -39,7 +39,7 @@ async function parsed(
   return { id: found.id, parsed: (await parserOf(type))(text, new Map(references)) };
 }
 
-/** Whether the registry may answer later: it or a broker is not there, or has a failure of its own. */
+/** Whether a retry may succeed: the registry or a broker is unavailable, or has an internal failure. */
 function isRetriable(error: unknown): boolean {
   if (error instanceof CommandError && error.exitCode === ExitCode.UNREACHABLE) return true;
   const { name, code, retriable } = error as Partial<Error> & {

@@ -91,12 +91,15 @@ function topicNamedIn(line: string): unknown {
   try {
     return JSON.parse(line)?.topic;
   } catch {
-    // It throws the same with an explanation.
+    // This call throws the same error with an explanation.
     return void jsonRecord(line);
   }
 }
 
-/** Returns what finds the topic of a line: it may name one, as those of `sluice consume --format json` do. */
+/**
+ * Returns a function that finds the topic of a line. A line may name its topic, as the lines of `sluice consume
+ * --format json` do.
+ */
 function topicFinder(topology: Topology, otherwise: string | undefined): (line: string) => string {
   const internal = internalTopics(topology);
   const topics = [...topicsRead(topology)].filter((topic) => !internal.has(topic));
@@ -114,7 +117,10 @@ function topicFinder(topology: Topology, otherwise: string | undefined): (line: 
   };
 }
 
-/** JSON stands for what has a schema: `sluice consume --format json` prints it as `decodedKey` and `decodedValue`. */
+/**
+ * Data with a schema is represented as JSON: `sluice consume --format json` prints it as `decodedKey` and
+ * `decodedValue`.
+ */
 function schemasOf(topic: string, topology: Topology): WithSchemas {
   const serdes = serdesOfSource(topology, topic);
   const hasSchema = (serde: AnySerde | undefined) => serde?.beforeReading !== undefined;

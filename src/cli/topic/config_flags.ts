@@ -6,7 +6,7 @@ import type { ConnectionOptions } from "../shared/connection/connect.ts";
 import { configName, parseConfig } from "../shared/values/config_values.ts";
 import { type Message, message, multiple, option, valueOf } from "../shared/values/options.ts";
 
-/** A config of a topic, or a file of client configs, which --config means in all other commands. */
+/** A topic config, or a client config file, which is the meaning of --config in all other commands. */
 type ConfigOrFile = readonly [name: string, value: string] | { readonly file: string };
 
 function parseConfigOrFile(text: string): ConfigOrFile {

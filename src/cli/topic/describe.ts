@@ -126,7 +126,7 @@ async function printTopic(
   if (isTerminal) await print(context, "\n");
 }
 
-/** Says once for each cause why remote storage does not do what it should. */
+/** Reports each cause of remote storage failures once. */
 async function printFailures({ partitions }: TopicDescription, context: CliContext): Promise<void> {
   const failing = partitions.filter(({ remote }) => (remote?.failure ?? null) !== null);
   for (const [failure, of] of Map.groupBy(failing, ({ remote }) => remote!.failure!)) {

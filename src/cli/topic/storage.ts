@@ -1,4 +1,4 @@
-/** What `sluice topic describe --storage` shows: each replica on the disk of its broker. */
+/** The output of `sluice topic describe --storage`: each replica on the disk of its broker. */
 
 import { describeLogDirs, type LogDirDescription, type ReplicaSize } from "../../client/admin/cluster.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";

@@ -40,7 +40,7 @@ export const abortCommand = defineCommand({
   },
 });
 
-/** Returns why some could not be aborted. */
+/** Returns the reasons why some transactions could not be aborted. */
 async function abortAll(
   cluster: Cluster,
   names: ReadonlySet<string>,

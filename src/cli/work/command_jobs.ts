@@ -14,7 +14,7 @@ import { ACCEPTED, failure, fieldsOf, type Jobs, OPTIONAL_FIELD } from "./jobs.t
 const PREFIX = "SLUICE_";
 /** EX_DATAERR of sysexits.h: "the input data was incorrect". */
 const REJECT_CODE = 65;
-/** Linux starts no process with a longer variable than 128 KiB. */
+/** Linux does not start a process with an environment variable longer than 128 KiB. */
 const MAX_VARIABLE_BYTES = 120_000;
 /** How long a command may take to end after SIGTERM. */
 const KILL_AFTER_MS = 2_000;

@@ -15,7 +15,7 @@ export interface Jobs {
 
 export const ACCEPTED: Outcome = { type: "accept" };
 
-/** The outcome of a job that has failed with an exit code or status, and has said `detail`. */
+/** The outcome of a job that has failed with an exit code or status, and with the message `detail`. */
 export function failure(
   summary: string,
   { isRejected, detail }: { isRejected: boolean; detail: string },
@@ -25,8 +25,9 @@ export function failure(
 }
 
 /**
- * Everything about a record but its value, by names such as `KEY` and `HEADER_TRACE_ID`. Bytes that are not UTF-8, or
- * contain NUL, are in base64 under the name with `_BASE64`. The last of several headers with one name counts.
+ * All fields of a record except its value, under names such as `KEY` and `HEADER_TRACE_ID`. Bytes that are not UTF-8,
+ * or contain NUL, are in base64 under the name with `_BASE64`. If several headers have the same name, the last one
+ * wins.
  */
 export function fieldsOf(delivery: Delivery): Map<string, string> {
   const { topic, partition, offset, timestamp, deliveryCount, key, value, headers } = delivery;

@@ -12,7 +12,7 @@ import { CommandError } from "../exit.ts";
 import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs } from "./jobs.ts";
 
-/** Unprocessable Content (RFC 9110). Other statuses of 4xx also follow from a wrong URL or login. */
+/** Unprocessable Content (RFC 9110). Other 4xx statuses can also result from a wrong URL or login. */
 const REJECT_STATUS = 422;
 /** A longer response is not read. */
 const MAX_RESPONSE_BYTES = 65_536;
@@ -45,7 +45,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
         signal: abort.signal,
       });
       const response = await (isLocal ? http!.fetchDirect(request) : http!.fetch(request));
-      // The status decides, also when the body is cut or too long.
+      // The status decides the outcome, even when the body is truncated or too long.
       const body = await bodyOf(response, MAX_RESPONSE_BYTES).catch(() => new Uint8Array(0));
       if (response.ok) return ACCEPTED;
       const detail = (textOf(body) ?? "").replaceAll(/\s+/g, " ").slice(0, DETAIL_LENGTH);

@@ -20,8 +20,8 @@ export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boo
 }
 
 /**
- * Whether the broker at a broker's address is really that one, which only it can tell through its configs. Null when
- * the client has no permission to ask.
+ * Whether the process at a broker's address is really that broker; only its own configs can show this. Null when the
+ * client has no permission to request them.
  */
 export async function isItself(cluster: Cluster, brokerId: number): Promise<boolean | null> {
   const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };
@@ -33,7 +33,7 @@ export async function isItself(cluster: Cluster, brokerId: number): Promise<bool
   return errorCode === ErrorCode.INVALID_REQUEST ? false : null;
 }
 
-/** The ids of the cordoned ones among the brokers that answer. */
+/** The ids of the cordoned brokers, among the brokers that respond. */
 export async function cordonedBrokers(
   cluster: Cluster,
   brokers: readonly BrokerDescription[],

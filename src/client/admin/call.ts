@@ -25,8 +25,8 @@ function hasMoved(answer: unknown): boolean {
 }
 
 /**
- * Sends a request to the controller, and repeats it while brokers answer that another one is the controller. Throws
- * `UnreachableError` when no broker answers.
+ * Sends a request to the controller, and retries while brokers respond that another node is the controller. Throws
+ * `UnreachableError` when no broker responds.
  */
 export async function callController<A extends Api>(
   cluster: Cluster,

@@ -26,7 +26,7 @@ export interface ClusterDescription {
   readonly brokers: readonly BrokerDescription[];
 }
 
-/** The brokers of a cluster, by id; those that are fenced only when they are asked for. */
+/** The brokers of a cluster, by id; fenced brokers are included only on request. */
 export async function describeCluster(
   cluster: Cluster,
   options: { readonly fenced?: boolean } = {},
@@ -40,7 +40,7 @@ export async function describeCluster(
   const brokers = response.brokers
     .map(({ brokerId: id, host, port, rack, isFenced, machine }) => ({
       ...{ id, host, port, rack, isFenced },
-      // Kafka's brokers do not tell their machine.
+      // Kafka's brokers do not report their machine.
       machine: machine || host,
     }))
     .sort((a, b) => a.id - b.id);
@@ -54,7 +54,7 @@ export interface ReplicaSize extends TopicPartition {
   readonly sizeBytes: number;
   /** How many records a follower lacks. */
   readonly offsetLag: number;
-  /** The files of the replica; null when not requested or not supported by the broker, such as one of Kafka. */
+  /** The files of the replica; null when not requested, or when the broker does not support this, as with Kafka. */
   readonly storage: ReplicaStorage | null;
   /** From the leader of a partition with remote storage; otherwise null. */
   readonly remote: RemoteStorageState | null;
@@ -74,12 +74,15 @@ export interface ReplicaStorage {
   readonly segments: number;
   readonly startOffset: number;
   readonly endOffset: number;
-  /** Its recent traffic; null when the broker does not tell. */
+  /** Its recent traffic; null when the broker does not report it. */
   readonly bytesPerSecond: number | null;
   /** The bytes that are compacted, and those that are not yet; null for topics without compaction. */
   readonly cleanBytes: number | null;
   readonly dirtyBytes: number | null;
-  /** The offsets that it lacks, without `endOffset`: lost when no copy exists, otherwise waiting for a repair. */
+  /**
+   * The offset ranges that the replica lacks, with `endOffset` exclusive. A range is lost when no copy exists;
+   * otherwise it waits for a repair.
+   */
   readonly damage: readonly {
     readonly startOffset: number;
     readonly endOffset: number;
@@ -91,12 +94,12 @@ export interface ReplicaStorage {
 export interface LogDirDescription {
   readonly brokerId: number;
   readonly path: string;
-  /** -1 when the broker does not tell. */
+  /** -1 when the broker does not report it. */
   readonly totalBytes: number;
   readonly usableBytes: number;
-  /** Whether its disk has failed. The broker tells nothing else about it then. */
+  /** Whether its disk has failed. The broker then reports nothing else about the directory. */
   readonly isOffline: boolean;
-  /** Whether its disk is slow to sync; false when the broker, such as one of Kafka, does not tell. */
+  /** Whether its disk is slow to sync; false when the broker does not report this, as with Kafka. */
   readonly isSlow: boolean;
   /** Whether it is cordoned (KIP-1066). */
   readonly isCordoned: boolean;
@@ -108,8 +111,8 @@ export interface LogDirDescription {
 }
 
 /**
- * The directories of the brokers that the cluster knows, with the replicas of some partitions or of all. Brokers that do
- * not answer are left out.
+ * The directories of the brokers that the cluster knows, with the replicas of some or all partitions. Brokers that do
+ * not respond are omitted.
  */
 export async function describeLogDirs(
   cluster: Cluster,
@@ -144,8 +147,8 @@ export function replicasByBroker(dirs: readonly LogDirDescription[]): Map<number
 }
 
 /**
- * How far the clock of a broker is ahead of this machine's, in milliseconds, at least; null when it does not answer
- * or does not tell, as Kafka's brokers.
+ * A lower bound for how far a broker's clock is ahead of this machine's, in milliseconds. Null when the broker does not
+ * respond, or does not report its time, as with Kafka.
  */
 export async function clockAheadMs(cluster: Cluster, brokerId: number): Promise<number | null> {
   const { clock } = cluster.options;

@@ -13,11 +13,11 @@ export const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METR
 
 export interface ConfigResource {
   readonly type: number;
-  /** Of a broker, its id as text. */
+  /** For a broker, its id as text. */
   readonly name: string;
 }
 
-/** Requests about such a resource go to that broker. */
+/** Whether the resource belongs to one broker; requests about it go to that broker. */
 function isOfOneBroker({ type, name }: ConfigResource): boolean {
   return type === ResourceType.BROKER_LOGGER || (type === ResourceType.BROKER && name !== "");
 }
@@ -123,7 +123,7 @@ export async function brokerConfigValue(
 
 export interface ConfigChange {
   readonly name: string;
-  /** Null gives the config its default again. */
+  /** Null resets the config to its default. */
   readonly value: string | null;
 }
 
@@ -131,8 +131,8 @@ const SET = 0;
 const DELETE = 1;
 
 /**
- * Changes some configs of a resource and leaves the others (KIP-339). A broker changes its own, unless it may not run:
- * `byController`.
+ * Changes some configs of a resource and keeps the others (KIP-339). A broker changes its own configs; use
+ * `byController` when the broker might not be running.
  */
 export async function alterConfigs(
   cluster: Cluster,

@@ -1,4 +1,4 @@
-/** Records that replicas lack, and the decision to do without them. Only Sluice's brokers know these requests. */
+/** Lists records that replicas lack, and accepts their loss. Only Sluice's brokers support these requests. */
 
 import { alterReplicaLogDirs } from "../../protocol/messages/34_alter_replica_log_dirs.ts";
 import type { Cluster } from "../cluster.ts";

@@ -54,7 +54,7 @@ export interface Totals {
 
 export interface ClusterOverview {
   readonly clusterId: string;
-  /** Null when the quorum has no leader, or none that answers. */
+  /** Null when the quorum has no leader, or its leader does not respond. */
   readonly quorum: QuorumDescription | null;
   readonly brokers: readonly BrokerOverview[];
   readonly totals: Totals;
@@ -63,9 +63,9 @@ export interface ClusterOverview {
 }
 
 /**
- * Collects everything. What a broken cluster does not answer is null. For repeated calls use a separate client for
- * requests to the controller: brokers answer in order, and one that cannot reach its controller delays all later
- * responses.
+ * Collects the whole state. Values that a broken cluster does not return are null. For repeated calls, use a separate
+ * client for requests to the controller: brokers respond in order, and a broker that cannot reach its controller delays
+ * all later responses.
  */
 export async function describeOverview(
   cluster: Cluster,
@@ -73,7 +73,7 @@ export async function describeOverview(
 ): Promise<ClusterOverview> {
   const { timers } = cluster.options;
   const topics = await listTopics(cluster);
-  // In the node's own process each response comes at once, so other work needs a turn in between.
+  // In the node's own process each response arrives immediately, so yield to other work in between.
   await timers.yield();
   // All other topics have as many replicas in sync as their configs require.
   const incomplete = topics.filter(({ partitions }) => partitions.some(isUnderReplicated));
@@ -135,7 +135,7 @@ function stateOf(
 type Hosted = Pick<BrokerOverview, "leaders" | "replicas">;
 const NO_PARTITIONS: Hosted = { leaders: 0, replicas: 0 };
 
-/** Counts the partitions of a cluster, and those of each broker that has any, one a step. */
+/** Counts the partitions of a cluster, and the partitions of each broker that has any; one per step. */
 function* countPartitions(
   topics: readonly TopicMetadata[],
   minIsr: ReadonlyMap<string, string>,

@@ -19,7 +19,7 @@ export interface PartitionDescription extends PartitionMetadata {
   readonly remote: RemoteStorageState | null;
 }
 
-/** Some partitions of a topic, and the replicas on the disks of the brokers that answer, by broker. */
+/** Some partitions of a topic, and the replicas on the disks of the brokers that respond, by broker. */
 export async function describePartitions(
   cluster: Cluster,
   topic: string,

@@ -29,9 +29,9 @@ export interface QuorumReplica {
   /** When it last fetched, and when it was last caught up, in Unix milliseconds; -1 for never. */
   readonly lastFetchMs: number;
   readonly lastCaughtUpMs: number;
-  /** Whether it was removed from the cluster and runs: it waits until it is admitted again. */
+  /** Whether the node was removed from the cluster and is running: it waits until it is admitted again. */
   readonly isRemoved: boolean;
-  /** Null when the leader does not tell. */
+  /** Null when the leader does not report it. */
   readonly endpoint: ControllerEndpoint | null;
 }
 
@@ -58,7 +58,7 @@ export async function describeQuorum(cluster: Cluster): Promise<QuorumDescriptio
 type DescribedQuorum = Decoded<typeof describeQuorumApi.response>["topics"][number]["partitions"][number];
 type QuorumNodes = Decoded<typeof describeQuorumApi.response>["nodes"];
 
-/** What the leader answered, in the terms of {@link describeQuorum}. */
+/** Converts the leader's response to the result of {@link describeQuorum}. */
 function quorumOf(partition: DescribedQuorum, nodes: QuorumNodes): QuorumDescription {
   const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = partition;
   const endOffset = currentVoters.find((one) => one.replicaId === leaderId)?.logEndOffset ?? highWatermark;
@@ -121,7 +121,7 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<vo
   if (!await isDone(cluster, voter, answer, false)) mustSucceed(`remove voter ${voter.id}`, answer);
 }
 
-/** What a leader answers that has nothing to change. */
+/** The error codes of a leader that has nothing to change. */
 const UNCHANGED: ReadonlySet<number> = new Set([ErrorCode.DUPLICATE_VOTER, ErrorCode.VOTER_NOT_FOUND]);
 
 /**

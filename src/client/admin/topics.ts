@@ -14,9 +14,9 @@ import { callController, type Outcome } from "./call.ts";
 /** A topic to create. */
 export interface NewTopic {
   readonly name: string;
-  /** -1 for what the cluster says. */
+  /** -1 uses the cluster's default. */
   readonly partitions: number;
-  /** -1 for what the cluster says. */
+  /** -1 uses the cluster's default. */
   readonly replicationFactor: number;
   readonly configs: readonly (readonly [name: string, value: string])[];
 }
@@ -89,7 +89,7 @@ export async function growTopic(
   return response.results[0] ?? { name, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null };
 }
 
-/** All topics, or those that are named; in the order of their names. Throws `BrokerError` for one that is missing. */
+/** All topics, or the named topics, sorted by name. Throws `BrokerError` for a missing topic. */
 export async function listTopics(
   cluster: Cluster,
   names: readonly string[] | null = null,

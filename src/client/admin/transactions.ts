@@ -49,8 +49,8 @@ export function isOpen({ state }: { readonly state: string }): boolean {
 }
 
 /**
- * The transactional ids of all brokers, sorted by name. `openForMs` selects those whose transaction began longer ago
- * and, unless `states` is given, is open.
+ * The transactional ids of all brokers, sorted by name. `openForMs` selects the ids whose transaction began more than
+ * that time ago and, unless `states` is given, is still open.
  */
 export async function listTransactions(
   cluster: Cluster,
@@ -142,8 +142,8 @@ export async function findHanging(
     if (!isKnown) hanging.push(one);
   }
   if (hanging.length === 0) return [];
-  // A transaction that ended before its coordinator was asked does not hang, and its producer may have begun the next
-  // one.
+  // A transaction that ended before the request to its coordinator is not hanging, and its producer may have begun the
+  // next one.
   const still = new Set((await openIn(cluster, places)).map(nameOfOpen));
   return hanging.filter((one) => still.has(nameOfOpen(one)));
 }

@@ -27,7 +27,7 @@ export interface ClientConnectionOptions {
   readonly softwareVersion: string;
   /** How long to wait for each response, in milliseconds, and for the connection unless `connectTimeoutMs` is set. */
   readonly requestTimeoutMs: number;
-  /** How long to wait for the connection and for each response until it is ready, in milliseconds. */
+  /** The timeout for connecting, and for each response until the connection is ready, in milliseconds. */
   readonly connectTimeoutMs?: number;
   /**
    * Whether a timeout fails only its own request: earlier requests keep waiting, and new ones need another
@@ -37,15 +37,15 @@ export interface ClientConnectionOptions {
   /** How to log in; null or left out where the broker requires no login. */
   readonly login?: ClientLogin | null;
   /**
-   * How many buffers large responses use in turn: the bytes of a response are then valid only until as many others
-   * have arrived. Otherwise they belong to the caller.
+   * The number of buffers that large responses use in rotation. The bytes of a response are then valid only until that
+   * many further responses have arrived. Without this option they belong to the caller.
    */
   readonly reusedFrames?: number;
 }
 
 /** How one request is sent. */
 export interface SendOptions {
-  /** A version lower than what both sides know. */
+  /** A lower version than the highest one that both sides support. */
   readonly version?: number;
   readonly timeoutMs?: number;
   /** Whether the broker sends no response (Produce with acks=0): resolves with null once the request is written. */
@@ -91,7 +91,8 @@ export class ClientConnection {
 
   /** Connects and agrees on versions. Rejects with `NetworkError` when the address does not answer. */
   static async open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
-    // The system accepts connections for a stopped process too, so only a response shows that it runs.
+    // The operating system also accepts connections for a stopped process, so only a response shows that the process
+    // runs.
     const timeoutMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
     const stream = await options.network.connect(address, { timeoutMs });
     const connection = new ClientConnection(stream, address, options);
@@ -224,7 +225,7 @@ export class ClientConnection {
   #onTimeout(pending: Pending, late: NetworkError): void {
     if (this.#options.timesOutAlone !== true) return this.close(late);
     this.retire(late);
-    // Keeps its place in the queue, because the response may still arrive before later ones.
+    // The request keeps its place in the queue, because its response may still arrive before later responses.
     pending.reject(late);
   }
 

@@ -17,7 +17,7 @@ export class Connections {
     if (known !== undefined) {
       const connection = await known.catch(() => undefined);
       if (connection !== undefined && !connection.closed) return connection;
-      // Its owner has closed it meanwhile, and may never close another one.
+      // The owner has closed this connection in the meantime, and may never close a new one.
       if (!this.#opened.has(name)) throw new NetworkError("closed", "the connection was closed");
       if (this.#opened.get(name) === known) this.#opened.delete(name);
     }

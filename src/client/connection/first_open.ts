@@ -17,7 +17,7 @@ export interface FirstOpen<T> {
 
 /**
  * Opens `addresses` in order, with a short delay in between, and resolves with the first success; null when all fail.
- * Rejects with what `onFailure` throws. Other running attempts continue.
+ * Rejects with any error that `onFailure` throws. Other running attempts continue.
  */
 export function firstOpen<T>(
   addresses: readonly Address[],

@@ -8,7 +8,7 @@ import { type Connection, NetworkError } from "../../platform/network/network.ts
 
 /** The size of the read-ahead buffer. */
 const BUFFER_BYTES = 32 * 1024;
-/** The most memory that is allocated for a length alone; more is added as bytes arrive. */
+/** The maximum allocation based on a frame length alone; more memory is added as bytes arrive. */
 const TRUSTED_BYTES = 4 * 1024 * 1024;
 /** Frames of this size and more may reuse the buffer of an earlier one. */
 const LARGE_FRAME_BYTES = 64 * 1024;
@@ -18,8 +18,8 @@ export interface FrameReaderOptions {
   /** The longest frame that is accepted. */
   readonly maxFrameBytes: number;
   /**
-   * How many buffers large frames use in turn: the bytes of a frame are then valid only until as many others have
-   * arrived. 0, the default, gives each frame its own buffer.
+   * The number of buffers that large frames use in rotation. The bytes of a frame are then valid only until that many
+   * further frames have arrived. 0, the default, gives each frame its own buffer.
    */
   readonly reusedFrames?: number;
 }

@@ -1,4 +1,4 @@
-/** Logs a client in over a connection that has just been made: SaslHandshake, and SaslAuthenticate until it is done. */
+/** Logs a client in over a new connection: SaslHandshake, then SaslAuthenticate until the login is complete. */
 
 import { messageOf } from "../../core/errors.ts";
 import type { Address } from "../../platform/network/network.ts";
@@ -9,13 +9,13 @@ import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import type { ClientLogin, RefusedMechanism } from "../../security/sasl/client_login.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 
-/** Sends a request before those that wait for the login. */
+/** Sends a request ahead of the requests that wait for the login. */
 export type SendFirst = <A extends Api>(
   api: A,
   request: Encodable<A["request"]>,
 ) => Promise<Decoded<A["response"]>>;
 
-/** Resolves with the lifetime of the login, in milliseconds; 0 for ever. Rejects with {@link BrokerError}. */
+/** Resolves with the lifetime of the login, in milliseconds; 0 means unlimited. Rejects with {@link BrokerError}. */
 export async function logIn(login: ClientLogin, send: SendFirst, server?: Address): Promise<number> {
   const { mechanism } = login;
   const { errorCode, mechanisms } = await send(saslHandshake, { mechanism });
@@ -48,7 +48,7 @@ class MechanismError extends BrokerError {
   }
 }
 
-/** Whether a login can be tried again with another mechanism. Throws {@link BrokerError} when it must not be. */
+/** Whether a login can be retried with another mechanism. Throws {@link BrokerError} when a retry is not allowed. */
 export async function choosesAnother(
   login: ClientLogin,
   error: unknown,

@@ -33,7 +33,7 @@ export async function fetchOnce(
     action: "fetch",
     ask: async (brokerId) => {
       const { topicId = ZERO_UUID, partitions = [] } = cluster.known(topic) ?? {};
-      // Without its epoch a former leader answers as a follower, which may lack records (KIP-392).
+      // Without the leader epoch, a former leader responds as a follower, which may lack records (KIP-392).
       const leaderEpoch = partitions[partition]?.leaderEpoch ?? -1;
       const place = { topic, topicId, partition, offset: options.offset, leaderEpoch };
       return [await askLeader(cluster, brokerId, place, options)];

@@ -12,14 +12,14 @@ const LAST_VERSION_WITH_NAMES = 12;
 
 /** A partition and its next offset. */
 export interface FetchPlace extends TopicPartition {
-  /** {@link ZERO_UUID} when not known: then the name counts, whichever topic has it. */
+  /** {@link ZERO_UUID} when unknown: the request then uses the name, whichever topic has that name. */
   readonly topicId: string;
   readonly offset: number;
   /** -1 when not known. */
   readonly leaderEpoch: number;
   /**
-   * The epoch of the last record before the offset, so that a new leader can tell whether it has that one (KIP-595). Left
-   * out where it need not.
+   * The epoch of the last record before the offset, so that a new leader can check whether it has that record
+   * (KIP-595). Omitted when no check is needed.
    */
   readonly lastFetchedEpoch?: number;
 }
@@ -30,7 +30,7 @@ export interface BuiltFetch {
   readonly maxVersion: number;
 }
 
-/** A request without a session (KIP-227), in the order of the places: the first get their bytes first. */
+/** A request without a session (KIP-227), in the order of `places`: the first partitions get their bytes first. */
 export function fetchRequestOf(
   places: readonly FetchPlace[],
   options: FetcherOptions,

@@ -40,7 +40,7 @@ export class FetchedRecords implements TopicPartition {
   /** The next offset after these records. */
   readonly nextOffset: number;
   readonly highWatermark: number;
-  /** Where records that this reader may see ended: the last stable offset for committed ones. */
+  /** The end offset of the records that this reader may see: the last stable offset for committed reads. */
   readonly endOffset: number;
   readonly #batches: readonly BatchView[];
   readonly #aborted: readonly AbortedTransaction[] | null;
@@ -112,7 +112,7 @@ export class FetchedRecords implements TopicPartition {
     }
   }
 
-  /** The records as {@link forEach} has them, one by one, for callers that wait between them. */
+  /** The same records as in {@link forEach}, one by one, for callers that wait between records. */
   *records(): Generator<FetchedRecord, void> {
     for (const batch of this.#visibleBatches()) {
       const cursor = new RecordCursor(batch);

@@ -33,20 +33,20 @@ interface Reading extends FetchPlace {
   offset: number;
   leaderEpoch: number;
   leaderId: number;
-  /** Set until a new leader has answered. */
+  /** Set until a new leader has responded. */
   lastFetchedEpoch: number;
   /** The epoch of the last fetched batch. */
   fetchedEpoch: number;
   readonly retries: Retries;
 }
 
-/** Fetched records, which count as long as their partition is read from where they were asked for. */
+/** Fetched records. They are valid as long as their partition is still read from the position of their request. */
 interface Fetched {
   readonly reading: Reading;
   readonly records: FetchedRecords;
 }
 
-/** After the records before it, reading continues at another offset. */
+/** Marks that reading continues at another offset, after the records queued before this entry. */
 interface Reset {
   readonly reading: Reading;
   readonly from: number;
@@ -75,8 +75,8 @@ export class Fetcher {
   }
 
   /**
-   * Starts to read a partition at `offset`. With the epoch of the record before it, the leader tells whether it has that
-   * one.
+   * Starts to read a partition at `offset`. Given the epoch of the preceding record, the leader reports whether it has
+   * that record.
    */
   add({ topic, partition }: TopicPartition, offset: number, fetchedEpoch = -1): void {
     const known = this.#cluster.known(topic);
@@ -215,7 +215,7 @@ export class Fetcher {
   #take(reading: Reading, answer: PartitionAnswer): void {
     reading.retries.reset();
     const { epoch, endOffset } = answer.divergingEpoch ?? { epoch: -1, endOffset: -1 };
-    // The new leader does not have all records that the former one had: it goes on where the two part.
+    // The new leader lacks some records of the former leader: continue where the two logs diverge.
     if (endOffset >= 0 && endOffset < reading.offset) this.#continueAt(reading, endOffset);
     reading.lastFetchedEpoch = epoch;
     if (answer.records === null || answer.records.length === 0) return;
@@ -248,8 +248,8 @@ export class Fetcher {
   }
 
   /**
-   * The offset is out of range, or of an earlier topic: continues at the start. False when that cannot be found out now:
-   * a broker may not know a new topic yet.
+   * The offset is out of range, or belongs to an earlier topic: continues at the log start. False when the start cannot
+   * be determined now, because a broker may not know a new topic yet.
    */
   async #reset(reading: Reading): Promise<boolean> {
     const { isolation } = this.#options;
@@ -264,7 +264,7 @@ export class Fetcher {
     }
   }
 
-  /** Continues at another offset. Callers of {@link next} hear of it after the records that were fetched before. */
+  /** Continues at another offset. Callers of {@link next} are notified after the records that were fetched earlier. */
   #continueAt(reading: Reading, to: number): void {
     this.#queue.pushLast({ reading, from: reading.offset, to });
     this.#news.open();
@@ -287,7 +287,7 @@ export class Fetcher {
     this.#findLeaders();
   }
 
-  /** Finds the leaders of partitions without one, until all have one. */
+  /** Looks up the leaders of partitions without a known leader, until every partition has a leader. */
   #findLeaders(): void {
     if (this.#lookingUp) return;
     this.#lookingUp = true;
@@ -312,7 +312,7 @@ export class Fetcher {
         // The topic was deleted and created again: its offsets count from the start.
         if (isAnother && !await this.#reset(reading)) continue;
         reading.topicId = topic.topicId;
-        // Brokers answer that it has no leader, so this is no outage of all of them.
+        // Brokers respond that the partition has no leader, so this is not an outage of all brokers.
         if (found.leaderId < 0) this.#failingSinceMs = null;
         reading.leaderId = found.leaderId;
         reading.leaderEpoch = found.leaderEpoch;

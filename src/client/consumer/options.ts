@@ -7,9 +7,9 @@ export interface FetcherOptions {
   readonly isolation: Isolation;
   /** How long a broker may wait for new records, in milliseconds. */
   readonly maxWaitMs: number;
-  /** The most bytes in one answer, unless a single batch is larger. */
+  /** The maximum number of bytes in one response, unless a single batch is larger. */
   readonly maxBytes: number;
-  /** The most bytes of one partition in an answer. */
+  /** The maximum number of bytes for one partition in a response. */
   readonly partitionMaxBytes: number;
   /** How many bytes of records may be buffered before the next fetch. */
   readonly maxBufferedBytes: number;
@@ -19,7 +19,9 @@ export interface FetcherOptions {
   readonly outageTimeoutMs: number;
   /** Whether reading waits for a deleted topic to be created again; otherwise that is an error. */
   readonly mayVanish?: (topic: string) => boolean;
-  /** Called when an offset was out of range and reading continues elsewhere, after the records before it. */
+  /**
+   * Called when an offset was out of range and reading continues elsewhere, after the earlier records were returned.
+   */
   readonly onReset?: (place: TopicPartition, from: number, to: number) => void;
 }
 

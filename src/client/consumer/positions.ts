@@ -16,7 +16,7 @@ export type Position =
   /** The first record with this timestamp or a later one, or the end. */
   | { readonly at: "time"; readonly timestampMs: Long };
 
-/** The current start and end of a partition, and the start of reading. */
+/** The current start and end of a partition, and the offset at which reading starts. */
 export interface StartingPoint extends TopicPartition {
   readonly startOffset: number;
   readonly endOffset: number;

@@ -14,11 +14,13 @@ import type { StartingPoint } from "./positions.ts";
 
 /** The most bytes of one fetch. */
 const PIECE_BYTES = 262_144;
-/** The most bytes that are read to find the tails of all partitions, and what each may read in any case. */
+/**
+ * The maximum number of bytes read to find the tails of all partitions, and the minimum allowance of each partition.
+ */
 const MAX_BYTES = { all: 33_554_432, each: 1_048_576 } as const;
 /** How many times the search goes further back, each time by twice as many offsets. */
 const MAX_STEPS = 8;
-/** The fewest offsets of the first step back. */
+/** The minimum number of offsets in the first step back. */
 const FIRST_STEP = 100;
 /** How many partitions are read at once. */
 const MAX_PARALLEL = 16;
@@ -35,7 +37,7 @@ interface SearchOptions extends TailOptions {
 }
 
 /**
- * The points with the offset of the first of the last `count` visible records. The input has the offset that many
+ * The points with the offset of the first of the last `count` visible records. Each input point is `count` offsets
  * before the end.
  */
 export async function withTails(
@@ -59,7 +61,10 @@ export async function withTails(
   return found;
 }
 
-/** Fewer records than wanted may follow the offset when they are not found within the limits or cannot be read. */
+/**
+ * The offset may be followed by fewer records than requested, when the records are not found within the limits or
+ * cannot be read.
+ */
 async function tailOffset(
   cluster: Cluster,
   point: StartingPoint,
@@ -134,7 +139,7 @@ class Tail {
       });
       if (offsets.length > 2 * this.missing) offsets = offsets.slice(-this.missing);
       next = fetched.nextOffset;
-      // In a broker's process other requests need a turn.
+      // In a broker's process, yield to other requests.
       await this.#cluster.options.timers.yield();
     }
     if (offsets.length >= this.missing) this.first = offsets.at(-this.missing)!;

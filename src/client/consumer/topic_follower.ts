@@ -1,4 +1,4 @@
-/** Keeps a state up to date that is stored in a topic with one partition, such as `_schemas`. */
+/** Follows a state that is stored in a topic with one partition, such as `_schemas`. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
@@ -34,8 +34,8 @@ export class TopicFollower {
   }
 
   /**
-   * Applies all committed records that are new, or waits up to `maxWaitMs` for the first one. Throws as `fetchOnce`
-   * does: when the topic does not exist, the state is empty then.
+   * Applies all new committed records, or waits up to `maxWaitMs` for the first one. Throws as `fetchOnce` does; if the
+   * topic does not exist, the state is empty afterwards.
    */
   async read(cluster: Cluster, maxWaitMs = 0): Promise<void> {
     try {

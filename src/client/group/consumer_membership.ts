@@ -1,5 +1,5 @@
 /**
- * One member of a group with the consumer protocol (KIP-848). Its heartbeats bring the assignment, and tell the
+ * One member of a group with the consumer protocol (KIP-848). Its heartbeats receive the assignment, and report to the
  * coordinator which partitions it has given up. For its consumer, each new assignment is a cooperative rebalance.
  */
 
@@ -39,7 +39,10 @@ export class ConsumerMembership implements GroupMembership {
   readonly #heartbeats: Repeater;
   readonly #pauses = new HeartbeatPauses();
   readonly #news = new Gate();
-  /** The coordinator's last assignment, the last one that the consumer got, and the one that it has applied. */
+  /**
+   * The coordinator's last assignment, the last assignment that the consumer received, and the assignment that the
+   * consumer has applied.
+   */
   #target = NOTHING;
   #given = NOTHING;
   #reconciled = NOTHING;
@@ -58,7 +61,7 @@ export class ConsumerMembership implements GroupMembership {
     this.#heartbeats = new Repeater(timers, () => this.#beat().finally(() => this.#news.open()));
   }
 
-  /** The coordinator decides about rebalances, so this only tells it the subscription sooner. */
+  /** The coordinator decides about rebalances, so this only sends the subscription sooner. */
   requestRejoin(): void {
     if (this.generationId !== NO_GENERATION) void this.#heartbeats.run();
   }
@@ -111,7 +114,7 @@ export class ConsumerMembership implements GroupMembership {
     const { coordinator, cluster, options: { groupId, groupInstanceId: instanceId } } = this.#parts;
     const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
     const request = { groupId, memberId: this.memberId, instanceId, memberEpoch };
-    // A running first heartbeat may have made it a member, but that is not worth a retry.
+    // A first heartbeat in flight may already have added the member, but that is not worth a retry.
     const timeoutMs = this.generationId === NO_GENERATION ? 0 : LEAVE_TIMEOUT_MS;
     try {
       await coordinator.ask(consumerGroupHeartbeat, request, {
@@ -155,7 +158,7 @@ export class ConsumerMembership implements GroupMembership {
   /** Every heartbeat has all fields, so that a lost response loses no assignment. */
   #send() {
     const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;
-    // The consumer may begin to read a partition as soon as it has got it.
+    // The consumer may begin to read a partition as soon as it has received the assignment.
     const owned = new Map(this.#reconciled.byId);
     for (const [topicId, added] of minus(this.#given.byId, owned)) {
       owned.set(topicId, [...owned.get(topicId) ?? [], ...added]);

@@ -14,9 +14,9 @@ import {
   consumerProtocolSubscription,
 } from "../../protocol/records/consumer_protocol.ts";
 
-/** The protocol type of JoinGroup under which consumers of all languages meet. */
+/** The JoinGroup protocol type that consumers of all languages use. */
 export const CONSUMER_PROTOCOL = "consumer";
-/** The generation of a member that has not been in any. */
+/** The generation of a member that has never joined a generation. */
 export const NO_GENERATION = -1;
 
 /** Partitions of some topics, by the topic's name. */
@@ -49,8 +49,8 @@ export function encodeSubscription(subscription: Subscription): Uint8Array<Array
 }
 
 /**
- * Decodes the subscription in a member's metadata. Throws {@link DecodeError} for invalid bytes. Some clients name a
- * later version but send only the fields of version 0; the others then have their defaults.
+ * Decodes the subscription in a member's metadata. Throws {@link DecodeError} for invalid bytes. Some clients declare a
+ * later version but send only the fields of version 0; the other fields then have their defaults.
  */
 export function decodeSubscription(bytes: Uint8Array): Subscription {
   const claimed = readVersion(bytes);

@@ -29,7 +29,7 @@ export interface AskOptions<R> {
   readonly requestTimeoutMs?: number;
   /** How long to keep trying, in milliseconds; as long as a request may take when left out. */
   readonly timeoutMs?: number;
-  /** A version lower than what both sides know. */
+  /** A lower version than the highest one that both sides support. */
   readonly version?: number;
 }
 
@@ -42,7 +42,7 @@ const moved: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
 ]);
 
-/** A coordinator gives its own error to everything that a request is about, so the first one is enough. */
+/** A coordinator returns its own error for every item of a request, so the first error is enough. */
 export function errorIn(response: unknown): number {
   if (typeof response !== "object" || response === null) return ErrorCode.NONE;
   if ("errorCode" in response) return response.errorCode as number;
@@ -155,7 +155,7 @@ export class CoordinatorClient {
       keyType: KEY_TYPES[this.#kind],
       coordinatorKeys: [this.#key],
     });
-    // Up to version 3 there is a single answer and no list.
+    // Up to version 3 the response has a single result and no list.
     const found = response.coordinators?.[0] ?? response;
     const { errorCode = ErrorCode.NONE, errorMessage = null, nodeId = -1, host = "", port = -1 } = found;
     mustSucceed(`find the coordinator of ${this.#kind} "${this.#key}"`, { errorCode, errorMessage });

@@ -37,7 +37,7 @@ type AssignedGroup = Decoded<(typeof describeApis)[AssignedType]["response"]>["g
 export interface GroupListing {
   readonly groupId: string;
   readonly state: string;
-  /** "classic", "consumer" (KIP-848), "share" and others; empty when an old broker does not say. */
+  /** "classic", "consumer" (KIP-848), "share" and others; empty when an old broker does not report the type. */
   readonly type: string;
   readonly protocolType: string;
   /** The broker that coordinates it. */
@@ -72,7 +72,7 @@ export const DEAD = "Dead";
 export interface ListGroupsOptions {
   /** Only groups in one of these states. */
   readonly states?: readonly string[];
-  /** Called for brokers that do not answer; without it, one of them is an error. */
+  /** Called for brokers that do not respond; without this callback, such a broker causes an error. */
   readonly onUnreachable?: (brokerId: number) => void;
 }
 
@@ -140,7 +140,7 @@ export class GroupAdmin {
       throw new BrokerError(`describe group "${this.#groupId}"`, errorCode, errorMessage);
     }
     const isMissing = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || group.groupState === DEAD;
-    // This request does not know groups whose partitions the broker assigns.
+    // This request does not support groups whose partitions the broker assigns.
     const other = isMissing ? await this.#describeAs("consumer") ?? await this.#describeAs("share") : null;
     if (other !== null) return other;
     return { ...classicGroupOf(group, this.#coordinator.nodeId), ...isMissing && { state: DEAD } };
@@ -172,8 +172,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Commits offsets for a group without members; with members, all of them are refused with UNKNOWN_MEMBER_ID, or in a
-   * share group with NON_EMPTY_GROUP.
+   * Commits offsets for a group without members. If the group has members, all offsets are rejected with
+   * UNKNOWN_MEMBER_ID, or in a share group with NON_EMPTY_GROUP.
    */
   commit(offsets: readonly OffsetToCommit[], protocolType = CONSUMER_PROTOCOL): Promise<CommitResult[]> {
     if (protocolType === SHARE_PROTOCOL) return alterStartOffsets(this.#coordinator, this.#groupId, offsets);
@@ -195,8 +195,8 @@ export class GroupAdmin {
 }
 
 /**
- * Describes listed groups with three requests for each broker at most, by their ids. Groups are missing when their
- * coordinator refuses them or does not respond.
+ * Describes listed groups, by id, with at most three requests per broker. A group is missing when its coordinator
+ * rejects the request or does not respond.
  */
 export async function describeGroups(
   cluster: Cluster,

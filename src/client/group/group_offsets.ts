@@ -11,7 +11,7 @@ import { BrokerError, mustSucceed } from "../errors.ts";
 import { requestTopics, type TopicPartition } from "../leaders.ts";
 import type { CoordinatorClient } from "./coordinator_client.ts";
 
-/** An offset to commit: that of the next record to read. */
+/** An offset to commit: the offset of the next record to read. */
 export interface OffsetToCommit extends TopicPartition {
   readonly offset: Long;
   /** -1 when not known. */
@@ -46,7 +46,7 @@ export interface CommitResult extends TopicPartition {
 const COMMIT_VERSION = 9;
 const FETCH_VERSION = 9;
 
-/** The offsets as requests have them, within a transaction and outside of one. */
+/** The offsets in request format, for commits inside and outside of a transaction. */
 export function topicsOf(offsets: readonly OffsetToCommit[]) {
   return requestTopics(offsets, ({ partition, offset, leaderEpoch, metadata }) => ({
     partitionIndex: partition,
@@ -80,10 +80,10 @@ export async function commitOffsets(
 }
 
 /**
- * The committed offsets of a group for `places`, or for all partitions when that is null; partitions without one are
- * left out. A consumer that continues there waits for transactions that commit offsets (KIP-447); to only look at
- * them, pass `requireStable: false`. Throws {@link BrokerError} for a refusal, and like {@link
- * CoordinatorClient.ask}.
+ * The committed offsets of a group for `places`, or for all partitions when `places` is null; partitions without a
+ * committed offset are omitted. A consumer that resumes from these offsets waits for transactions that commit offsets
+ * (KIP-447); to only inspect the offsets, pass `requireStable: false`. Throws {@link BrokerError} for a rejection, and
+ * like {@link CoordinatorClient.ask}.
  */
 export async function fetchOffsets(
   cluster: Cluster,

@@ -21,7 +21,9 @@ export class HeartbeatPauses {
   #shortMs = FIRST_PAUSE_MS;
   #failures = 0;
 
-  /** A member that waits for its first partitions asks sooner: only a later heartbeat can bring them. */
+  /**
+   * A member that waits for its first partitions sends its heartbeat sooner: only a later heartbeat can deliver them.
+   */
   after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
     this.#failures = 0;
     if (isWaiting) return this.short(intervalMs);
@@ -29,7 +31,7 @@ export class HeartbeatPauses {
     return intervalMs;
   }
 
-  /** Warns when the pauses have reached their maximum; a new or moving coordinator answers before. */
+  /** Warns when the back-off has reached its maximum; a new or moving coordinator responds before that. */
   afterFailure(logger: Logger, error: unknown): number {
     const pauseMs = FIRST_PAUSE_MS * 2 ** this.#failures++;
     if (pauseMs < MAX_RETRY_PAUSE_MS) return pauseMs;

@@ -19,7 +19,10 @@ export interface PartitionLag extends TopicPartition {
   readonly committedOffset: Long | null;
   /** The end of the partition; null when the partition is deleted or no leader answers. */
   readonly endOffset: number | null;
-  /** The number of offsets between the two, without those that a share group has finished; null when one of them is unknown. */
+  /**
+   * The number of offsets between the committed offset and the end, without those that a share group has finished; null
+   * when either offset is unknown.
+   */
   readonly lag: number | null;
   readonly metadata: string;
   /** The member that reads it now; null without one, and in a share group, where there may be many. */
@@ -82,7 +85,7 @@ export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]):
     }),
   );
   const places = new Map([...committed.values()].flat().map((one) => [keyOf(one), one]));
-  // The ends come after the commits, so that no commit is ahead of them.
+  // Fetch the end offsets after the committed offsets, so that no committed offset is ahead of its end offset.
   const boundsAt = await boundsOf(cluster, [...places.values()]);
   return groups.map(({ groupId }) =>
     (committed.get(groupId) ?? []).map((one) => {

@@ -13,7 +13,7 @@ export const SHARE_PROTOCOL = "share";
 
 /**
  * The start offsets with their lags, without the partitions that no worker has fetched from. With `places`, only those
- * are asked for, and an error of one of them throws.
+ * partitions are requested, and an error for any of them throws.
  */
 export async function fetchStartOffsets(
   coordinator: CoordinatorClient,

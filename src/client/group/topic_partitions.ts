@@ -1,9 +1,9 @@
-/** Sets of partitions as maps from topic to indexes: what two of them share and how they differ. */
+/** Sets of partitions as maps from topic to indexes, with their intersection and difference. */
 
 import type { TopicPartition } from "../leaders.ts";
 import type { TopicPartitions } from "./consumer_protocol.ts";
 
-/** The partitions in `from` that are not in `without`; topics without any left are left out. */
+/** The partitions in `from` that are not in `without`; topics with no remaining partitions are omitted. */
 export function minus(from: TopicPartitions, without: TopicPartitions): TopicPartitions {
   const left = new Map<string, number[]>();
   for (const [topic, partitions] of from) {

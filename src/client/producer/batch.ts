@@ -8,7 +8,7 @@ import type { CompressionName } from "../../records/compression/codec.ts";
 import { RecordCursor } from "../../records/record.ts";
 import type { ProducerRecord, RecordCallback } from "./options.ts";
 
-/** The most bytes of a record's length, attributes, deltas and counts. */
+/** The maximum size of a record's length, attributes, deltas and counts, in bytes. */
 const RECORD_OVERHEAD_BYTES = 36;
 
 /** The most bytes that a record takes in a batch before compression. */
@@ -30,18 +30,18 @@ export class ProducerBatch {
   readonly partition: number;
   /** When its first record came, on the monotonic clock. */
   readonly createdMs: number;
-  /** Where it is in the order of its partition's batches. */
+  /** The position of this batch among its partition's batches. */
   readonly createdOrder: number;
   count = 0;
   /** How many times it was sent without success. */
   attempts = 0;
   /** Set when an idempotent producer first sends it. */
   sequence: Sequence | null = null;
-  /** Whether the last attempt may have stored it although no answer said so. */
+  /** Whether the last attempt may have stored the batch, although no response confirmed it. */
   mayBeStored = false;
   /** The error of the last attempt. */
   lastError: Error | null = null;
-  /** One for each record once any record has one. */
+  /** One entry for each record, as soon as any record has a callback. */
   callbacks: (RecordCallback | undefined)[] | null = null;
   #builder: BatchBuilder | null;
   #bytes: Uint8Array<ArrayBuffer> | null = null;
@@ -100,7 +100,7 @@ export class ProducerBatch {
     return this.#bytes;
   }
 
-  /** Splits it into two batches, for a broker that accepts only smaller ones; they keep the sequence numbers. */
+  /** Splits the batch in two, for a broker that accepts only smaller batches; the halves keep the sequence numbers. */
   split(compression: CompressionName): readonly [ProducerBatch, ProducerBatch] {
     const view = new BatchCursor(this.bytes);
     assert(view.next() && this.count > 1, "a batch to split holds records");

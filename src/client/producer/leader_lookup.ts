@@ -28,7 +28,7 @@ export class LeaderLookup {
   #refreshedMs: number;
   #isAsking = false;
 
-  /** Finds the leaders of the partitions in `queues`, which changes. */
+  /** Finds the leaders of the partitions in `queues`, which may change over time. */
   constructor(cluster: Cluster, queues: ReadonlySet<PartitionQueue>, options: LookupOptions) {
     this.#cluster = cluster;
     this.#queues = queues;

@@ -42,7 +42,7 @@ export interface ProducerOptions {
   readonly transaction?: Transaction;
   /** Called for every batch that was stored or has failed. */
   readonly onDelivery?: (report: DeliveryReport) => void;
-  /** Called when a batch was refused and is sent again, with how often that has happened to it. */
+  /** Called when a batch was rejected and is retried, with the number of its failed attempts. */
   readonly onRetry?: (reason: Error, attempts: number) => void;
 }
 

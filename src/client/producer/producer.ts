@@ -68,8 +68,8 @@ export class Producer {
   }
 
   /**
-   * The number of topics that records were sent to. The sequence numbers of their partitions are kept as long as the
-   * producer.
+   * The number of topics that records were sent to. The sequence numbers of their partitions are kept for the
+   * producer's lifetime.
    */
   get topicCount(): number {
     return this.#topics.size;

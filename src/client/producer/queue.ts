@@ -1,6 +1,6 @@
 /**
- * The batches of one partition: those that wait, in order, and those in flight. Knows when the next one may be sent
- * without breaking the order, and its sequence number (KIP-98, KIP-360).
+ * The batches of one partition: the waiting batches, in order, and the batches in flight. Determines when the next
+ * batch may be sent without breaking the order, and its sequence number (KIP-98, KIP-360).
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -67,7 +67,7 @@ export class PartitionQueue {
     const { inFlight } = this;
     if (inFlight.length === 0 || !this.#options.answered) return false;
     if (!this.#options.idempotent || this.#mustRestart || head.attempts > 0) return true;
-    // Some may be in flight to a former leader, and must still be known when they are sent to the next one.
+    // Some batches may be in flight to a former leader; the next leader must still recognise them when they are resent.
     if (inFlight.length >= BATCHES_REMEMBERED) return true;
     return inFlight[0]!.attempts > 0;
   }
@@ -85,7 +85,7 @@ export class PartitionQueue {
 
   /** Removes the next batch for sending; it must be sealed. Assigns its sequence number when it has none. */
   take(identity: ProducerIdentity | null): ProducerBatch {
-    // A batch that may be stored keeps its number, without which the broker would store it twice.
+    // A batch that may already be stored keeps its sequence number; otherwise the broker would store it twice.
     if (this.#mustRestart && !this.waiting.first()!.mayBeStored) this.#restart();
     const batch = this.waiting.takeFirst()!;
     if (identity !== null && batch.sequence === null) {
@@ -104,7 +104,7 @@ export class PartitionQueue {
     if (at >= 0) this.inFlight.splice(at, 1);
   }
 
-  /** The same for a batch that is stored: the next one follows it without a gap. */
+  /** Removes a stored batch from the batches in flight: the next batch follows it without a gap. */
   stored(batch: ProducerBatch): void {
     this.answered(batch);
     this.#mustRestart = false;

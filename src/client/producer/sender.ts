@@ -142,7 +142,7 @@ export class Sender {
     return this.#cluster.options.clock.monotonicMs();
   }
 
-  /** Sends what is due and sets the timer for the rest. */
+  /** Sends the batches that are due and sets the timer for the rest. */
   pump(): void {
     if (this.#closed) return;
     const failure = this.#options.transaction?.failure ?? null;
@@ -213,7 +213,7 @@ export class Sender {
     return Infinity;
   }
 
-  /** One batch of each queue as far as they fit into a request; these queues move to the end. */
+  /** One batch from each queue, as many as fit into a request; these queues move to the end. */
   #takeBatches(queues: readonly PartitionQueue[]): ProducerBatch[] {
     const batches: ProducerBatch[] = [];
     let bytes = 0;

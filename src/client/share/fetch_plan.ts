@@ -1,6 +1,6 @@
 /**
- * Divides the free slots of a worker among its brokers. A fetch reserves its slots until the response, and delays the
- * acknowledgements behind it, so only a worker that has nothing else to do lets a broker wait long.
+ * Divides the free slots of a worker among its brokers. A fetch reserves its slots until the response arrives, and
+ * delays the acknowledgements behind it. So only an idle worker lets a broker wait long.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -13,7 +13,7 @@ type Planned = Pick<
 const LONG_WAIT_MS = 500;
 /** The wait at each broker when there are fewer slots than brokers. */
 const TURN_WAIT_MS = 50;
-/** How often a broker without records is asked while another one has some. */
+/** The interval of fetches from a broker without records, while another broker has records. */
 const PROBE_INTERVAL_MS = 100;
 /** The part of a job's running time by which its acknowledgement may be delayed. */
 const ACKNOWLEDGEMENT_DELAY = 0.25;

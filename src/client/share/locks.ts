@@ -36,12 +36,12 @@ interface AcquiredRange {
   readonly deliveryCount: number;
 }
 
-/** The broker keeps no more of a reason. */
+/** The maximum length of a reason that the broker keeps. */
 const MAX_REASON_LENGTH = 1_000;
 
 /**
- * The acquired records in a response, which has whole batches and so other records, too. Throws `DecodeError` for a
- * damaged batch.
+ * The acquired records in a response. The response has whole batches, so it also contains other records. Throws
+ * `DecodeError` for a corrupt batch.
  */
 export function acquiredIn(
   place: SharePlace,
@@ -75,7 +75,10 @@ export function acquiredIn(
   return { deliveries, gaps };
 }
 
-/** The topics of a request that names `places` and carries `acknowledgements`; equal neighbours become one range. */
+/**
+ * The topics of a request that lists `places` and carries `acknowledgements`; adjacent equal acknowledgements become
+ * one range.
+ */
 export function shareTopics(
   places: readonly SharePlace[],
   acknowledgements: readonly Acknowledgement[] = [],

@@ -15,7 +15,7 @@ interface ShareMembershipOptions {
   readonly topic: string;
   /** Called for every assignment, also for one that has not changed. */
   onAssignment(assigned: readonly AssignedTopic[]): void;
-  /** The group refuses this member for good. */
+  /** The group has rejected this member permanently. */
   onFailure(error: unknown): void;
 }
 

@@ -1,4 +1,4 @@
-/** A topic with a share group as a job queue: prepares the group for its workers, and tells whether work is left. */
+/** A topic with a share group as a job queue: prepares the group for its workers, and reports whether work is left. */
 
 import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -12,7 +12,7 @@ import { alterStartOffsets, fetchStartOffsets } from "../group/start_offsets.ts"
 
 const OFFSET_RESET = "share.auto.offset.reset";
 export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
-/** Set on a group that has no value of its own, if the brokers know them. */
+/** Configs that are set on a group that has no value of its own, if the brokers support them. */
 const QUEUE_CONFIGS: ReadonlyMap<string, string> = new Map([
   [OFFSET_RESET, "earliest"],
   [DELAYED_DELIVERY, "true"],
@@ -56,7 +56,7 @@ export class Queue {
     }
   }
 
-  /** Whether every record is finished. Records that wait, and those of other workers, are not. */
+  /** Whether every record is finished. Waiting records, and records held by other workers, are not finished. */
   async isEmpty(): Promise<boolean> {
     return (await this.#partitions()).every(({ logStartOffset, endOffset, startOffset, lag }) => {
       if (logStartOffset === endOffset) return true;
@@ -84,7 +84,10 @@ export class Queue {
     }
   }
 
-  /** For a user who may not change configs. It needs only the rights of a worker, but a group without members. */
+  /**
+   * For a user who may not change configs. This needs only the permissions of a worker, but the group must have no
+   * members.
+   */
   async #storeStartOffsets(): Promise<void> {
     const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);
     const offsets = (await unstarted())

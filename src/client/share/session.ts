@@ -1,6 +1,7 @@
 /**
  * The share session of one member at one broker (KIP-932): acquires records, renews their locks and acknowledges them.
- * It sends one request at a time, on a connection of its own, because the broker releases the records when that closes.
+ * It sends one request at a time, on its own connection, because the broker releases the records when the connection
+ * closes.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -57,9 +58,9 @@ const CLOSE_TIMEOUT_MS = 2_000;
 export class ShareSession {
   /** The partitions to fetch from, by {@link keyOfPlace}. */
   wanted: ReadonlyMap<string, SharePlace> = new Map();
-  /** Whether the last fetch brought nothing. */
+  /** Whether the last fetch returned no records. */
   isDry = false;
-  /** When the last fetch ended, and when one last brought records, on the monotonic clock. */
+  /** When the last fetch ended, and when a fetch last returned records, on the monotonic clock. */
   fetchedMs = -Infinity;
   acquiredMs = -Infinity;
   /** The back-off of fetches after an error. */
@@ -101,7 +102,7 @@ export class ShareSession {
     const lock = this.#locks.get(delivery);
     const { offset } = delivery;
     this.#locks.delete(delivery);
-    // The broker would refuse it, and the other acknowledgements of the partition with it.
+    // The broker would reject this acknowledgement, together with the other acknowledgements of the partition.
     if (lock === undefined || lock.expiresMs < this.#nowMs()) {
       return this.#cluster.options.logger.warn("lost the lock on a record, which may be delivered again", {
         reason: `${keyOf(delivery)} at offset ${offset}`,
@@ -111,14 +112,14 @@ export class ShareSession {
   }
 
   /**
-   * Renews and acknowledges what is due, then acquires records if there are `limits`. Temporary errors are logged.
-   * Throws `BrokerError` for a final refusal.
+   * Sends the renewals and acknowledgements that are due, then acquires records if there are `limits`. Temporary errors
+   * are logged. Throws `BrokerError` for a permanent error.
    */
   async exchange(limits: FetchLimits | null): Promise<Delivery[]> {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
-      // A partition that a fetch names for an acknowledgement would join the session.
+      // If a fetch listed a partition for an acknowledgement, that partition would be added to the session.
       const fitsFetch = limits !== null &&
         this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();

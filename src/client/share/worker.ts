@@ -26,7 +26,7 @@ export interface WorkerOptions {
   readonly groupId?: string | undefined;
   /** How many jobs may run at once. */
   readonly parallel: number;
-  /** Whether it stops when every record is finished. Otherwise it lets the brokers create a missing topic. */
+  /** Whether the worker stops when every record is finished. Otherwise it lets the brokers create a missing topic. */
   readonly stopsWhenEmpty: boolean;
   /** Runs one job. When it rejects, the record is released and the worker stops with that error. */
   handle(delivery: Delivery): Promise<Outcome>;
@@ -36,7 +36,7 @@ export interface WorkerOptions {
 export const MAX_PARALLEL = 10_000;
 const LOOKUP_PAUSE_MS = 200;
 const EMPTY_CHECK_PAUSE_MS = 200;
-/** How long a worker that stops when the queue is empty waits for brokers that are down. */
+/** How long to wait for brokers that are down, for a worker that stops when the queue is empty. */
 const OUTAGE_TIMEOUT_MS = 60_000;
 /** The clocks of the leader and the worker may differ by this much. */
 const CLOCK_SKEW_MS = 1_000;
@@ -54,7 +54,7 @@ export class ShareWorker {
   readonly #sessions = new Map<number, ShareSession>();
   /** The sessions that wait for a response, each with the slots that it has reserved. */
   readonly #busy = new Map<ShareSession, number>();
-  /** Only a broker that exceeds the limit of a fetch makes records wait here. */
+  /** Records wait here only when a broker exceeds the limit of a fetch. */
   readonly #ready = new Deque<readonly [ShareSession, Delivery]>();
   readonly #drained = Promise.withResolvers<void>();
   #assigned: readonly AssignedTopic[] = [];
@@ -103,7 +103,10 @@ export class ShareWorker {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  /** Acquires no more records. Those of a running fetch are still handled: a release would use up a delivery. */
+  /**
+   * Acquires no more records. The records of a running fetch are still handled, because a release would use up a
+   * delivery attempt.
+   */
   stop(): void {
     this.#isStopping = true;
     this.#lookups.stop();

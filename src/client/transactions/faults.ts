@@ -1,4 +1,4 @@
-/** Tells apart after which errors a transactional producer can go on, as Kafka's Java client does. */
+/** Classifies errors by whether a transactional producer can continue after them, as Kafka's Java client does. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BrokerError } from "../errors.ts";
@@ -28,7 +28,7 @@ const faults: ReadonlyMap<number, TransactionFault> = new Map<number, Transactio
   [ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, "fatal"],
 ]);
 
-/** What can follow an error of a transaction. */
+/** The possible next steps after an error of a transaction. */
 export function faultOf(error: unknown): TransactionFault {
   return error instanceof BrokerError ? faults.get(error.code) ?? "abortable" : "abortable";
 }

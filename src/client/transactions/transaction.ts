@@ -35,7 +35,7 @@ const END_VERSION = 5;
  * topic soon.
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
-/** Errors that only follow from others, the least informative first. */
+/** Errors that are only consequences of other errors, the least informative first. */
 const WEAKER_REASONS = [
   ErrorCode.NONE,
   ErrorCode.OPERATION_NOT_ATTEMPTED,
@@ -45,7 +45,9 @@ const WEAKER_REASONS = [
 export class Transaction {
   readonly id: string;
   readonly protocol: 1 | 2;
-  /** In the second protocol it changes at the end, and the next records need a new `Producer`. */
+  /**
+   * In the second protocol the identity changes when the transaction ends, and the next records need a new `Producer`.
+   */
   identity: ProducerIdentity;
   /** The transaction timeout after which the coordinator aborts, in milliseconds. */
   readonly timeoutMs: number;
@@ -55,7 +57,7 @@ export class Transaction {
   /** The groups whose offsets are part of the transaction. */
   readonly #groups = new Set<string>();
   readonly #groupCoordinators = new Map<string, CoordinatorClient>();
-  /** The error after which it can only be aborted. */
+  /** The error after which the transaction can only be aborted. */
   failure: Error | null = null;
 
   private constructor(
@@ -155,7 +157,7 @@ export class Transaction {
   }
 
   async #end(committed: boolean): Promise<void> {
-    // A transaction with nothing in it needs no end.
+    // An empty transaction does not need to be ended.
     if (this.#entered.size > 0 || this.#groups.size > 0) {
       const answer = await askForTransaction(this.#coordinator, endTxn, {
         transactionalId: this.id,
@@ -172,8 +174,8 @@ export class Transaction {
 }
 
 /**
- * The error for the partitions, or NONE: that of a forbidden partition comes before those of the partitions that
- * failed with it.
+ * The error for the partitions, or NONE. The error of a forbidden partition takes precedence over the errors of the
+ * partitions that failed with it.
  */
 function reasonIn({ resultsByTopicV3AndBelow = [] }: Decoded<typeof addPartitionsToTxn.response>): number {
   const codes = new Set(

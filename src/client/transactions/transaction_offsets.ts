@@ -1,4 +1,7 @@
-/** Commits the offsets of a consumer group within a transaction: they count when it is committed. KIP-98, KIP-447. */
+/**
+ * Commits the offsets of a consumer group within a transaction: they take effect when the transaction commits. KIP-98,
+ * KIP-447.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
@@ -11,7 +14,10 @@ import { type Committer, type OffsetToCommit, topicsOf } from "../group/group_of
 import type { ProducerIdentity } from "../producer/queue.ts";
 import { askForTransaction } from "./transactional_id.ts";
 
-/** By protocol. From version 5 on the broker adds the group to the transaction (KIP-890). */
+/**
+ * The request version for each transaction protocol. From version 5 on the broker adds the group to the transaction
+ * (KIP-890).
+ */
 const VERSIONS = { 1: 4, 2: 5 } as const;
 /** The group's coordinator may learn about a new topic later than the member that reads it. */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
@@ -57,7 +63,7 @@ export async function commitInTransaction(
   );
 }
 
-/** The first offset that is refused for good, else the first that is refused. */
+/** The first offset that is rejected permanently, or else the first rejected offset. */
 function refusalIn({ topics }: TxnOffsetCommitResponse) {
   const refused = topics.flatMap(({ name, partitions }) => partitions.map((one) => ({ ...one, name })))
     .filter(({ errorCode }) => errorCode !== ErrorCode.NONE);

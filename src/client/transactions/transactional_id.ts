@@ -18,7 +18,10 @@ export interface TransactionOptions {
    * `transaction.max.timeout.ms`.
    */
   readonly timeoutMs: number;
-  /** The identity that this producer has had: it is fenced when another producer has taken over since (KIP-360). */
+  /**
+   * The previous identity of this producer: the producer is fenced if another producer has taken over since then
+   * (KIP-360).
+   */
   readonly previous?: ProducerIdentity | undefined;
   /** The version of the transaction protocol: 1 by default; 2 needs `transaction.version` 2 (KIP-890). */
   readonly protocol?: 1 | 2;
@@ -32,8 +35,8 @@ export interface TakenId {
 }
 
 /**
- * Initializes a transactional id, which aborts its open transaction. `action` is for the message of the {@link
- * BrokerError} that it throws when that is refused.
+ * Initializes a transactional id, which aborts its open transaction. Throws {@link BrokerError} when the request is
+ * rejected; `action` is used in the error message.
  */
 export async function takeTransactionalId(
   cluster: Cluster,
@@ -57,7 +60,7 @@ export async function takeTransactionalId(
   }
 }
 
-/** The longest timeout that a broker allows, or half of the refused one when this user may not see the config. */
+/** The longest timeout that a broker allows, or half of the rejected timeout when this user may not read the config. */
 async function shorterTimeoutMs(cluster: Cluster, brokerId: number, refusedMs: number): Promise<number> {
   const told = await brokerConfigValue(cluster, brokerId, "transaction.max.timeout.ms").catch(() => null);
   const maxMs = Number(told);

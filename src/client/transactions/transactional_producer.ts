@@ -1,7 +1,8 @@
 /**
- * A producer whose records and group offsets count together or not at all (KIP-98, KIP-447), one transaction after the
- * other. A new producer with the same transactional id aborts the open transaction of the one before, and fences it. It
- * needs a {@link Cluster} of its own: on a shared connection its requests would wait behind the fetches of a consumer.
+ * A producer whose records and group offsets are committed atomically (KIP-98, KIP-447), one transaction after the
+ * other. A new producer with the same transactional id aborts the open transaction of the previous producer, and fences
+ * that producer. The producer needs its own {@link Cluster}: on a shared connection its requests would wait behind the
+ * fetches of a consumer.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -97,8 +98,8 @@ export class TransactionalProducer {
   }
 
   /**
-   * Aborts an open transaction, and stops. Never rejects: where no coordinator answers, the next producer with this id
-   * or the timeout ends the transaction.
+   * Aborts an open transaction, and stops. Never rejects: if no coordinator responds, the next producer with this id,
+   * or the timeout, ends the transaction.
    */
   async close(): Promise<void> {
     const isOpen = this.#isOpen;

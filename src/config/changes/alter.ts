@@ -1,6 +1,6 @@
 /**
- * Checks and changes of the configs that clients set: CreateTopics, AlterConfigs and IncrementalAlterConfigs
- * (KIP-339). A problem is a text in Kafka's words, for the error code INVALID_CONFIG.
+ * Validates and changes the configs that clients set: CreateTopics, AlterConfigs and IncrementalAlterConfigs (KIP-339).
+ * A problem is a message in Kafka's wording, for the error code INVALID_CONFIG.
  */
 
 import { isClientMatch } from "./client_match.ts";
@@ -16,7 +16,7 @@ import {
 } from "../table.ts";
 import { complaintAbout, formatValue, parseList, parseType, parseValue } from "../values.ts";
 
-/** Settings as a request has them; null is what a client sends for "no value". */
+/** Settings from a request; a client sends null for "no value". */
 export type RequestedSettings = ReadonlyMap<string, string | null>;
 
 function firstProblem(table: Table, kind: string, settings: RequestedSettings): string | null {
@@ -97,8 +97,8 @@ export function validateClientMetricsSettings(settings: RequestedSettings): stri
 }
 
 /**
- * Whether the configs of a client metrics subscription make the request invalid for Kafka, and not only a config:
- * unknown names do, and numbers out of range.
+ * Whether Kafka treats the whole request as invalid, and not only a config, for these configs of a client metrics
+ * subscription. It does so for unknown names and for numbers out of range.
  */
 export function isInvalidSubscription(settings: RequestedSettings): boolean {
   return [...settings].some(([name, text]) => {
@@ -111,7 +111,7 @@ export function isInvalidSubscription(settings: RequestedSettings): boolean {
 
 const PER_IP = "max.connections.per.ip";
 const PER_IP_OVERRIDES = "max.connections.per.ip.overrides";
-/** What can be set for a listener of all brokers at once. */
+/** The listener configs that can be set for all brokers at once. */
 const clusterWideOfListeners: ReadonlySet<string> = new Set([
   "max.connection.creation.rate",
   "max.connections",

@@ -15,7 +15,7 @@ const ofJava: readonly (readonly [RegExp, string])[] = [
   [/([*+?}])\+/g, "$1"],
 ];
 
-/** Whether Kafka accepts an entry of the config `match`: an invalid one would stop Kafka when it loads it. */
+/** Whether Kafka accepts an entry of the config `match`: an invalid entry would stop Kafka when it loads the config. */
 export function isClientMatch(entry: string): boolean {
   const [trait, pattern, ...more] = entry.split("=").map((part) => part.trim());
   if (!traits.includes(trait!) || !pattern || more.length > 0) return false;

@@ -1,4 +1,4 @@
-/** The rows that DescribeConfigs answers with (KIP-133, KIP-226, KIP-569), as Kafka builds them. */
+/** The rows of a DescribeConfigs response (KIP-133, KIP-226, KIP-569), as Kafka builds them. */
 
 import type { BrokerConfig } from "../broker_config.ts";
 import type { ConfigType, ConfigValue, Definition } from "../definition.ts";
@@ -43,7 +43,7 @@ const typeNumbers: Readonly<Record<ConfigType, number>> = {
   password: 9,
 };
 
-/** One name and value that a config has or could have had, the strongest first. */
+/** One name and value that a config has or could have had, in order of precedence. */
 export interface ConfigSynonym {
   readonly name: string;
   readonly value: string | null;
@@ -64,7 +64,9 @@ export interface ConfigRow {
   readonly synonyms: readonly ConfigSynonym[];
 }
 
-/** The part of a row that the table gives. A config that the table does not have could be anything, so is hidden. */
+/**
+ * The part of a row that comes from the table. A config that is not in the table could be anything, so it is hidden.
+ */
 function describe(name: string, definition: Definition | undefined, value: string | null) {
   const isSensitive = definition === undefined || definition.type === "password";
   return {
@@ -76,14 +78,17 @@ function describe(name: string, definition: Definition | undefined, value: strin
   };
 }
 
-/** The sentence of a config and, where Sluice does not act on it, the sentence that says so. */
+/** The description of a config, followed by a note if the config has no effect in Sluice. */
 function documentationOf(definition: Definition): string {
   const differs = definition.differs === undefined ? "" : ` ${definition.differs}`;
   const acts = definition.acts ? "" : " It has no effect in Sluice yet.";
   return definition.doc + differs + acts;
 }
 
-/** What names a broker config can be set by, in layers from the strongest; names weaker than `name` follow it. */
+/**
+ * The names by which a broker config can be set, in layers from the highest precedence; names with lower precedence
+ * than `name` follow it.
+ */
 function brokerSynonyms(config: BrokerConfig, name: string): ConfigSynonym[] {
   const base = baseName(name);
   const known = Object.hasOwn(brokerTable, base) ? base as BrokerConfigName : undefined;
@@ -140,7 +145,7 @@ export function describeBroker(config: BrokerConfig): ConfigRow[] {
   return [...names].map((name) => brokerRow(config, name));
 }
 
-/** What is set for all brokers of the cluster: the resource of type broker with an empty name. */
+/** The configs that are set for all brokers of the cluster: the resource of type broker with an empty name. */
 export function describeClusterDefaults(config: BrokerConfig): ConfigRow[] {
   return [...config.clusterDefaults].map(([name, text]) => {
     const row = describe(name, definitionIn(brokerTable, baseName(name)), text);

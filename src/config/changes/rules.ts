@@ -31,7 +31,7 @@ export function shareOffsetReset(value: ConfigValue): string | null {
   return "expected latest, earliest or by_duration:PnDTnHnMn.nS";
 }
 
-/** Kafka's security protocols, each at the place that is its number. */
+/** Kafka's security protocols, indexed by their numbers. */
 export const SECURITY_PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"] as const;
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
 
@@ -97,21 +97,23 @@ export function countsOfHosts(value: ConfigValue): string | null {
   return isRight ? null : "expected HOST:COUNT for each address, separated by commas";
 }
 
-/** A bucket with what all names of objects begin with, or a folder. */
+/** A bucket with a prefix for all object names, or a folder. */
 export function storageUrl(value: ConfigValue): string | null {
   const isKnown = value === null ||
     /^(s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[\w.\/-]*)?|file:\/\/\/[^?#]+)$/.test(String(value));
   return isKnown ? null : "expected s3://BUCKET/PREFIX or file:///FOLDER";
 }
 
-/** Where a service is reached over HTTP. */
+/** The URL of an HTTP service. */
 export function endpointUrl(value: ConfigValue): string | null {
   return value === null || /^https?:\/\/[^\/?#@\s]+\/?$/.test(String(value))
     ? null
     : "expected http(s)://HOST:PORT";
 }
 
-/** Without TLS, credentials come only from this machine or from where Amazon's containers find them. */
+/**
+ * Without TLS, credentials may come only from this machine or from the credentials endpoints of Amazon's containers.
+ */
 export function containerUrl(value: ConfigValue): string | null {
   const isNear =
     /^http:\/\/(127\.\d+\.\d+\.\d+|localhost|\[::1\]|169\.254\.170\.(2|23)|\[fd00:ec2::23\])([:\/]|$)/;
@@ -120,7 +122,7 @@ export function containerUrl(value: ConfigValue): string | null {
     : "expected https://HOST/PATH, or http:// with a loopback address, 169.254.170.2 or 169.254.170.23";
 }
 
-/** More brokers on one machine are a mistake. */
+/** A higher number of brokers on one machine is a mistake. */
 const MAX_CORES = 1_024;
 
 /** A number of brokers, or one for each processor. */

@@ -1,16 +1,16 @@
-/** What a topic's configs must fulfil together for remote storage (KIP-405, KIP-950), in Kafka's words. */
+/** The constraints between a topic's configs for remote storage (KIP-405, KIP-950), with Kafka's error messages. */
 
 import { type TopicConfig, topicTable } from "../table.ts";
 import { parseValue } from "../values.ts";
 
-/** Whether the settings of a topic turn remote storage on, also on a node that has none. */
+/** Whether the settings of a topic enable remote storage, even on a node without remote storage. */
 export function asksForTiering(settings: ReadonlyMap<string, string | null> | null): boolean {
   const name = "remote.storage.enable";
   const parsed = parseValue(name, topicTable[name], settings?.get(name) ?? "false");
   return parsed.ok && parsed.value === true;
 }
 
-/** Why a topic cannot have these configs, or null. `before` is what it had; null for a new topic. */
+/** Why a topic cannot have these configs, or null. `before` is its previous config; null for a new topic. */
 export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): string | null {
   if (!topic["remote.storage.enable"]) {
     const isTurnedOff = before?.["remote.storage.enable"] === true;
@@ -39,7 +39,7 @@ const KEEPS_REMOTE_DATA =
 
 type Unit = "bytes" | "ms";
 
-/** The disk keeps no more than the topic. -2 takes the other value, and -1 is no limit. */
+/** Local retention must not exceed the topic's retention. -2 uses the topic's value, and -1 means no limit. */
 function excess(topic: TopicConfig, unit: Unit): string | null {
   const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
   const [value, most] = [topic[local], topic[total]];
@@ -50,7 +50,7 @@ function excess(topic: TopicConfig, unit: Unit): string | null {
   return `Invalid value ${value} for configuration ${local}: ${reason}`;
 }
 
-/** What waits longer than the disk keeps it would have to stay there longer. */
+/** The copy lag must not exceed local retention, or segments would have to stay on the disk longer. */
 function lag(topic: TopicConfig, unit: Unit): string | null {
   const [name, local] = [`remote.copy.lag.${unit}`, `local.retention.${unit}`] as const;
   const value = topic[name];
@@ -59,7 +59,7 @@ function lag(topic: TopicConfig, unit: Unit): string | null {
   return `Invalid value ${value} for configuration ${name}: Value must not exceed ${local} (effective value: ${most})`;
 }
 
-/** Without copies the disk keeps all that the topic keeps. */
+/** When copying is disabled, local retention must equal the topic's retention. */
 function difference(topic: TopicConfig, unit: Unit): string | null {
   const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
   if (!topic["remote.log.copy.disable"] || topic[local] === -2 || topic[local] === topic[total]) return null;

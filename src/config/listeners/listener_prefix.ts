@@ -1,5 +1,5 @@
 /**
- * Configs with a name of the operator's in theirs: those of one listener, such as
+ * Configs whose names contain a name that the operator chooses: the configs of one listener, such as
  * `listener.name.internal.ssl.keystore.location` (KIP-103), and the files of one key pair.
  */
 
@@ -7,7 +7,7 @@ const prefixed = /^listener\.name\.[^.]+\.(.+)$/;
 const mechanism = /^(?:gssapi|plain|scram-sha-256|scram-sha-512|oauthbearer)\.(.+)$/;
 const keyPair = /^(rsm\.config\.encryption\.key\.pairs)\.[^.]+\.((?:public|private)\.key\.file)$/;
 
-/** The name without the prefix for a listener and SASL mechanism; ID stands for that of a key pair. */
+/** The name without the prefix for a listener and SASL mechanism; the id of a key pair is replaced by ID. */
 export function baseName(name: string): string {
   if (name.startsWith("rsm.")) return name.replace(keyPair, "$1.ID.$2");
   const rest = prefixed.exec(name)?.[1];

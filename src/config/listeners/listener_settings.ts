@@ -22,14 +22,14 @@ const others: ReadonlySet<string> = new Set<BrokerConfigName>([
   "max.connections",
 ]);
 
-/** The names under which `name` may be set for a listener, from the strongest to the plain one. */
+/** The names under which `name` may be set for a listener, from the highest precedence to the plain name. */
 function listenerNames(name: string, { listener, mechanism }: ListenerScope): string[] {
   const prefix = `listener.name.${listener.toLowerCase()}.`;
   const names = [`${prefix}${name}`, name];
   return mechanism === undefined ? names : [`${prefix}${mechanism.toLowerCase()}.${name}`, ...names];
 }
 
-/** The value of a config for one listener: the one with its prefix, or else the one without. */
+/** The value of a config for one listener: the value with the listener's prefix, or else the value without a prefix. */
 export function listenerSetting<Name extends BrokerConfigName>(
   config: BrokerConfig,
   name: Name,
@@ -65,5 +65,5 @@ function staticText({ statics }: BrokerConfig, name: string): string | undefined
   return statics.get(name)?.text ?? texts.get(name);
 }
 
-/** Cached, because each connection reads some of them. */
+/** Cached, because each connection reads some of these settings. */
 const inLowerCase = new WeakMap<StaticSettings, ReadonlyMap<string, string>>();

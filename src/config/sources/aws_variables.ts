@@ -2,7 +2,7 @@
 
 import type { BrokerConfigName } from "../table.ts";
 
-/** For each config the variables that may have its value; the first one that is set counts. */
+/** For each config, the variables that may contain its value; the first variable that is set wins. */
 const variables: readonly (readonly [BrokerConfigName, readonly string[]])[] = [
   ["remote.storage.endpoint", ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"]],
   ["remote.storage.region", ["AWS_REGION", "AWS_DEFAULT_REGION"]],
@@ -23,11 +23,11 @@ const variables: readonly (readonly [BrokerConfigName, readonly string[]])[] = [
   ["remote.storage.instance.metadata.endpoint", ["AWS_EC2_METADATA_SERVICE_ENDPOINT"]],
 ];
 
-/** Where the variable that has only a path means it to be. */
+/** The base URL for the variable that contains only a path. */
 const CONTAINER_ENDPOINT = "http://169.254.170.2";
 const INSTANCE_ENDPOINTS = { ipv4: "http://169.254.169.254", ipv6: "http://[fd00:ec2::254]" } as const;
 
-/** The configs in these variables, and what Amazon's tools take where they are not set. */
+/** The configs from these variables, with the defaults of Amazon's tools for variables that are not set. */
 export function awsSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): [BrokerConfigName, string][] {

@@ -17,12 +17,12 @@ export interface ConfigFileEntries {
   readonly entries: ReadonlyMap<string, string>;
 }
 
-/** A line that only a .properties file has: `name=value`, not inside of anything. */
+/** A line that occurs only in a .properties file: `name=value` at the top level. */
 const assignment = /^[A-Za-z][\w.-]*[ \t]*=/m;
 /** A line that only YAML has: a name that ends with a colon and a space, or a marker. */
 const yamlLine = /^(---|\{|[A-Za-z"'][\w.\-"']*:([ \t]|$))/m;
 
-/** Reads a config file. Throws {@link UsageError} with its name when it cannot be one. */
+/** Reads a config file. Throws {@link UsageError} with the file name when it is not a valid config file. */
 export async function readConfigFile({ name, content }: ConfigFile): Promise<ConfigFileEntries> {
   let text = typeof content === "string" ? content.replace(/^\uFEFF/, "") : textOfFile(content);
   const isNamedKafkas = /\.properties$/i.test(name);

@@ -1,6 +1,6 @@
 /**
  * Variables in a config file, such as `${env:PASSWORD}`. Their values come from the providers that `config.providers`
- * names (KIP-297, KIP-421): those that Kafka has itself, as all others are Java classes.
+ * names (KIP-297, KIP-421). Only Kafka's built-in providers are supported, because all others are Java classes.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -35,8 +35,9 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
 ]);
 
 /**
- * The settings with the values of their variables. Throws {@link UsageError} for a variable without one in a config that
- * acts; others stay as they are written, so that files with settings of other programs start here.
+ * The settings with their variables resolved. Throws {@link UsageError} for an unresolved variable in a config that has
+ * an effect. Other settings stay as written, so that a node also starts with a file that has settings of other
+ * programs.
  */
 export function withVariables(
   entries: ReadonlyMap<string, string>,

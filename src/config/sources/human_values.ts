@@ -53,8 +53,9 @@ function nounFor(name: string, definition: Definition): string {
 }
 
 /**
- * Parses a value that a person wrote. The problem names the config, quotes the value and says what is wanted, such as
- * `log.segment.bytes: "10 apples" is not a size; wanted a whole number of bytes or a size such as 10MiB, from 1048576 up`.
+ * Parses a value that a user wrote. The error names the config, quotes the value and says what is expected, such as
+ * `log.segment.bytes: "10 apples" is not a size; wanted a whole number of bytes or a size such as 10MiB, from 1048576
+ * up`.
  */
 export function parseHumanValue(name: string, definition: Definition, text: string): Parsed {
   const shown = definition.type === "password" ? "the value" : `"${text}"`;
@@ -84,7 +85,10 @@ export function plainValue(name: string, definition: Definition, text: string): 
 /** The most letters by which a typing error differs from the intended name. */
 const SLIP_LETTERS = 3;
 
-/** The config that an unknown name is a typing error of; null for known names, and those that a newer broker may know. */
+/**
+ * The config that was probably meant by a misspelled name; null for known names, and for names that a newer broker may
+ * know.
+ */
 export function misspelling(name: string, table: Table): string | null {
   return definitionIn(table, name) === undefined ? nearest(name, Object.keys(table), SLIP_LETTERS) : null;
 }

@@ -4,7 +4,7 @@ import { savedText } from "../../core/text/text_file.ts";
 
 const DIRECTORY = "/etc/kafka/secrets";
 
-/** Variables with the name of a file, and those that take its path or its content. */
+/** Variables that contain a file name, and the variables that receive the file's path or content. */
 const files: Readonly<Record<string, { readonly path?: string; readonly content?: string }>> = {
   KAFKA_SSL_KEYSTORE_FILENAME: { path: "KAFKA_SSL_KEYSTORE_LOCATION" },
   KAFKA_SSL_KEYSTORE_CREDENTIALS: { content: "KAFKA_SSL_KEYSTORE_PASSWORD" },
@@ -13,7 +13,7 @@ const files: Readonly<Record<string, { readonly path?: string; readonly content?
   KAFKA_SSL_TRUSTSTORE_CREDENTIALS: { content: "KAFKA_SSL_TRUSTSTORE_PASSWORD" },
 };
 
-/** The environment with the content of the files instead of their names. Throws what `readFile` throws. */
+/** The environment with the content of the files instead of their names. Throws the errors of `readFile`. */
 export function withImageSecrets(
   environment: Readonly<Record<string, string | undefined>>,
   disk: { readFile(path: string): Uint8Array },

@@ -14,11 +14,11 @@ export interface ImageSettings {
   readonly entries: readonly (readonly [string, string])[];
   /** The variables that were used. */
   readonly taken: readonly string[];
-  /** Variables with the images' prefix that are no config. */
+  /** Variables with the images' prefix that are not configs. */
   readonly unknown: readonly string[];
 }
 
-/** Variables of the images that are no configs: for the JVM, its logs, and the start script. */
+/** Variables of the images that are not configs: they are for the JVM, its logs, and the start script. */
 const forTheImage =
   /^KAFKA_(HEAP_OPTS|OPTS|JMX_|JVM_|GC_|LOG4J_|TOOLS_LOG4J_|VERSION$|HOME$|BASE_DIR$|DEBUG$|MODE$|CLASSPATH|ZOOKEEPER_)/;
 /** Variables that Docker's links and Kubernetes set for a service named kafka. */

@@ -56,7 +56,7 @@ function saslListeners(config: BrokerConfig): string[] {
 
 /**
  * The settings for the listeners of `config`: from the section `LISTENER.KafkaServer`, or else `KafkaServer`. As in
- * Kafka, a `sasl.jaas.config` wins over the file. Whatever cannot be used becomes a warning.
+ * Kafka, a `sasl.jaas.config` overrides the file. Unusable entries become warnings.
  */
 export function jaasFileSettings(
   options: string,

@@ -1,7 +1,7 @@
 /**
- * Combines the static configs of a node: flags override SLUICE_ variables, these the variables of Kafka's images,
- * these the file, and the file the defaults. All invalid values and unknown names are reported together, each with
- * the expected form.
+ * Combines the static configs of a node, in this order of precedence: flags, SLUICE_ variables, the variables of
+ * Kafka's images, the file, and the defaults. All invalid values and unknown names are reported together, each with the
+ * expected form.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -24,13 +24,13 @@ import { formatValue } from "../values.ts";
 export interface ConfigSources {
   /** Config names and values from the command line. */
   readonly flags?: Iterable<readonly [string, string]>;
-  /** The process's environment: names that begin with SLUICE_, and what Kafka's container images understand. */
+  /** The process's environment: names that begin with SLUICE_, and the variables of Kafka's container images. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   /** The config file: YAML or Kafka's format. */
   readonly file?: ConfigFile;
   /** A config file with lower priority, named by SLUICE_CONFIG: the defaults of a container image. */
   readonly defaults?: ConfigFile;
-  /** Reads the files that KAFKA_OPTS and variables in the config file name. */
+  /** Reads the files that are named in KAFKA_OPTS and in variables of the config file. */
   readonly readFile?: (path: string) => Uint8Array;
 }
 
@@ -55,7 +55,7 @@ export function environmentName(configName: string): string {
   return `SLUICE_${configName.replaceAll(".", "_").toUpperCase()}`;
 }
 
-/** A file with more unknown names than this is no config file, and suggestions would not help. */
+/** A file with more unknown names than this is not a config file, and suggestions would not help. */
 const MAX_SUGGESTIONS = 20;
 
 function unknownName(name: string, suggests: boolean): string {
@@ -112,7 +112,10 @@ class Layers {
     }
   }
 
-  /** Takes what Amazon's tools are told, where remote storage is a bucket and nothing else is said. */
+  /**
+   * Uses the environment variables of Amazon's tools, when remote storage is a bucket and no other setting overrides
+   * them.
+   */
   addAwsVariables(environment: NonNullable<ConfigSources["environment"]>): void {
     if (this.settings.get("remote.storage.url")?.text.startsWith("s3:") !== true) return;
     const isKeySet = this.settings.has("remote.storage.access.key.id");
@@ -122,7 +125,7 @@ class Layers {
     this.add("environment", unset, "refuse");
   }
 
-  /** Whoever asks for remote storage as Kafka is asked must not go without. */
+  /** A config that enables remote storage in Kafka's way must not end up running without remote storage. */
   checkRemoteStorage(): void {
     const name = "remote.log.storage.system.enable";
     if (this.settings.get(name)?.text !== "true" || this.settings.has("remote.storage.url")) return;
@@ -131,7 +134,10 @@ class Layers {
     );
   }
 
-  /** A log.retention.hours flag must win over a log.retention.ms in the file, although ms is the stronger name. */
+  /**
+   * A log.retention.hours flag must override a log.retention.ms in the file, although the ms name has higher
+   * precedence.
+   */
   #coverSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
     for (const names of sameMeaning) {
       if (!names.some((name) => added.has(name))) continue;
@@ -139,7 +145,7 @@ class Layers {
     }
     if (added.has("node.id")) this.settings.delete("broker.id");
     if (added.has("broker.id")) this.settings.delete("node.id");
-    // The default names the default listeners, and does not fit others.
+    // The default value names the default listeners, and does not fit other listeners.
     const advertised = this.settings.get("advertised.listeners");
     if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
       this.settings.delete("advertised.listeners");
@@ -212,7 +218,7 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   return { config: new BrokerConfig(layers.settings), warnings: layers.warnings, notes };
 }
 
-/** A password may have quotes, and so may a directory in which an earlier start has stored data. */
+/** A password may contain quotes, and so may the name of a directory in which an earlier start has stored data. */
 function mayHaveQuotes({ readFile }: ConfigSources) {
   const hasData = (directory: string) => {
     try {
@@ -227,7 +233,7 @@ function mayHaveQuotes({ readFile }: ConfigSources) {
       : definitionIn(brokerTable, baseName(name))?.type === "password";
 }
 
-/** Such a broker had its metadata in ZooKeeper. Without it the node would start another, empty cluster. */
+/** Such a broker had its metadata in ZooKeeper. Without that metadata the node would start a new, empty cluster. */
 function refuseZooKeeper(file: string, entries: ReadonlyMap<string, string>): void {
   if (!entries.has("zookeeper.connect") || entries.has("process.roles")) return;
   throw new UsageError(

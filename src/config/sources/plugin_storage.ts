@@ -1,6 +1,6 @@
 /**
- * Where Aiven's plugin for Kafka has its objects, from its configs: a broker that takes over the config file of a Kafka
- * with it finds them without another word.
+ * Derives the location of the objects of Aiven's Kafka plugin from the plugin's configs. A broker that takes over the
+ * config file of a Kafka with this plugin finds the objects without further settings.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -19,7 +19,7 @@ const renamed: Readonly<Record<string, BrokerConfigName>> = {
   "storage.aws.credentials.file": "remote.storage.credentials.file",
 };
 
-/** What makes up the URL here. */
+/** The plugin's configs that form the storage URL here. */
 const places = ["storage.s3.bucket.name", "storage.root", "key.prefix", "storage.backend.class"];
 
 /** Whether a config of the plugin says where its objects are. */

@@ -9,7 +9,7 @@ function unescape(text: string): string {
   });
 }
 
-/** Whether a line goes on in the next one: an odd number of backslashes at its end. */
+/** Whether a line continues on the next line: it ends with an odd number of backslashes. */
 function continues(line: string): boolean {
   const tail = /\\+$/.exec(line);
   return tail !== null && tail[0].length % 2 === 1;
@@ -52,8 +52,8 @@ export function parseProperties(text: string): Map<string, string> {
 }
 
 /**
- * Removes the quotes that people put around whole values as in a shell; Java keeps them. Where `mayHaveQuotes` says that
- * they can be meant, as in a password, the value stays and gets a warning.
+ * Removes the quotes that people put around whole values, as in a shell; Java keeps them. If `mayHaveQuotes` says that
+ * the quotes may be intended, as in a password, the value is unchanged and causes a warning.
  */
 export function withoutQuotes(
   entries: ReadonlyMap<string, string>,

@@ -40,7 +40,7 @@ export async function parseYamlConfig(text: string): Promise<Map<string, string>
   const { parseDocument, visit } = await import("yaml");
   let root: unknown;
   try {
-    // Its own check of the keys compares each with all others.
+    // The parser's own check for duplicate keys compares each key with all others.
     const document = parseDocument(text, { intAsBigInt: true, uniqueKeys: false });
     const [problem] = document.errors;
     if (problem !== undefined) throw problem;

@@ -1,4 +1,4 @@
-/** The table of brokers' and controllers' configs, and the rows that follow it. */
+/** The table of broker and controller configs, and the rows that inherit from it. */
 
 import type { Definition } from "../definition.ts";
 import { groupConfigs } from "./group.ts";
@@ -61,8 +61,8 @@ export const brokerTable = {
 export type BrokerConfigName = keyof typeof brokerTable;
 
 /**
- * The row of a topic's or a group's config that has the value of a broker's config unless it is set. It is the
- * broker's row, except for what `differences` has.
+ * The row of a topic or group config that inherits the value of a broker config unless it is set. It equals the
+ * broker's row, except for `differences`.
  */
 export function follows<Name extends BrokerConfigName>(
   broker: Name,

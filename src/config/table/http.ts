@@ -1,4 +1,4 @@
-/** The HTTP server and what it shows. */
+/** The HTTP server and its content. */
 
 import { boolean, int, list, long } from "../definition.ts";
 

@@ -1,4 +1,4 @@
-/** What a node is and what its broker does for topics, fetches and producers. */
+/** The identity of a node, and its broker's settings for topics, fetches and producers. */
 
 import { boolean, int, javaClass, list, text } from "../definition.ts";
 import { noneEmpty } from "../changes/rules.ts";

@@ -1,6 +1,6 @@
 /**
- * Topic configs by which the broker checks the schemas of records. Confluent's server and Redpanda have names of their
- * own for them; both mean the same.
+ * Topic configs that make the broker check the schemas of records. Confluent's server and Redpanda each have their own
+ * names for these configs, with the same meaning.
  */
 
 import { boolean, choice } from "../definition.ts";

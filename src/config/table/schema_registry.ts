@@ -2,7 +2,7 @@
 
 import { boolean, choice, list, long, short } from "../definition.ts";
 
-/** What new versions of a schema must be compatible with, as Confluent's registry calls it. */
+/** The compatibility levels for new versions of a schema, with the names of Confluent's registry. */
 export const COMPATIBILITY_LEVELS = [
   "NONE",
   "BACKWARD",

@@ -1,6 +1,6 @@
 /**
- * Waits until the live brokers have a committed change. A client that has created a topic asks any broker for it
- * next, and one that does not know it yet would answer that it does not exist.
+ * Waits until the live brokers have a committed change. A client that has created a topic next requests it from any
+ * broker, and a broker that does not know the topic yet would respond that it does not exist.
  */
 
 import type { ControllerContext } from "../context.ts";

@@ -18,7 +18,7 @@ interface BrokerEvent {
   readonly added?: NodeId;
   /** The broker stopped without flushing: it leaves every ISR, and may lack acknowledged records (KIP-966). */
   readonly unclean?: NodeId;
-  /** The broker is stopping: other replicas in sync lead where possible. */
+  /** The broker is stopping: other in-sync replicas take over leadership where possible. */
   readonly stopping?: NodeId;
 }
 
@@ -49,15 +49,15 @@ export function unfenceBroker(view: ClusterView, broker: BrokerImage): MetadataR
   ];
 }
 
-/** The broker wants to stop: other brokers take over its leaders. */
+/** The broker wants to stop: other brokers take over the leadership of its partitions. */
 export function beginControlledShutdown(view: ClusterView, broker: BrokerImage): MetadataRecordDraft[] {
   return [registrationChange(broker, { inControlledShutdown: 1 }), ...leavePartitions(view, broker)];
 }
 
 /**
- * A stopping broker hands over the partitions that no longer need it. It stays in sync until it is fenced, and that
- * waits until the new leaders have sent a heartbeat: one of them may just have lost its power, and then only the
- * stopping broker has all records. Kafka removes it from the ISR at once, and loses them.
+ * A stopping broker hands over the partitions that no longer need it. It stays in the ISR until it is fenced, and
+ * fencing waits until the new leaders have sent a heartbeat: a new leader may just have lost power, and then only the
+ * stopping broker has all records. Kafka removes the broker from the ISR at once, and loses these records.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -141,7 +141,7 @@ export function takeDirectoriesOffline(
   ];
 }
 
-/** Replicas on a nearly full disk lead and stay in sync only when no other replica in sync has space. */
+/** Replicas on a nearly full disk lead and stay in the ISR only when no other in-sync replica has space. */
 export function leaveFullDirectories(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
     view,
@@ -167,7 +167,7 @@ export function handOverSlow(
   });
 }
 
-/** Whether a stopping broker still leads a partition, or one still needs it. */
+/** Whether a stopping broker still leads a partition, or a partition still needs it. */
 export function isNeeded(view: ClusterView, id: NodeId): boolean {
   for (const topic of view.image.topics.byId.values()) {
     const needs = (partition: PartitionImage) =>

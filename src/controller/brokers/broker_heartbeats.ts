@@ -17,7 +17,7 @@ interface Session {
   fenced: boolean;
   /** The offset up to which the broker has applied the metadata log. */
   metadataOffset: number;
-  /** The offset that the other brokers must have applied before this one may stop; -1 when it does not stop. */
+  /** The offset that the other brokers must have applied before this broker may stop; -1 when it is not stopping. */
   shutdownOffset: number;
   /** Directories on slow disks. */
   slowLogDirs: readonly Uuid[];
@@ -28,7 +28,7 @@ interface Session {
 export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
-  /** The end of the log when the broker's leaders were moved away; -1 when it does not stop. */
+  /** The end of the log when leadership was moved away from the broker; -1 when it is not stopping. */
   readonly shutdownOffset: number;
 }
 
@@ -125,15 +125,15 @@ export class BrokerHeartbeats {
     }
   }
 
-  /** The broker was fenced without its request. */
+  /** The broker was fenced without having requested it. */
   fence(id: NodeId): void {
     const session = this.#sessions.get(id);
     if (session !== undefined) session.fenced = true;
   }
 
   /**
-   * Whether every other unfenced broker has sent a request to this controller: one that has not may have been dead
-   * for long.
+   * Whether every other unfenced broker has sent a request to this controller. A broker that has not may have been dead
+   * for a long time.
    */
   hasHeardOthers(id: NodeId): boolean {
     return this.#others(id).every(({ isSeen }) => isSeen);

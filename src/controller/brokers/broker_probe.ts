@@ -1,7 +1,7 @@
 /**
- * Finds out whether the process of a registered broker has ended. Kafka waits for the session timeout of a killed
- * broker, nine seconds by default. But its machine refuses connections to its port at once. That is proof, and the
- * broker is fenced. Any other result proves nothing, and the session timeout decides (KIP-631).
+ * Detects whether the process of a registered broker has ended. Kafka waits for the session timeout of a killed broker,
+ * nine seconds by default. But the broker's machine refuses connections to its port at once. A refused connection is
+ * proof, and the broker is fenced. Any other result proves nothing, and the session timeout decides (KIP-631).
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -79,9 +79,9 @@ export class BrokerProbes {
   }
 
   /**
-   * Whether a connected broker gives way to a rival process that has its address and its directories: its connection
-   * closes, or it misses heartbeats while the rival waits. When a network fails as well, the closing of the
-   * connection may not arrive.
+   * Whether a connected broker gives way to a rival process that has its address and its directories. It does when its
+   * connection closes, or when it misses heartbeats while the rival waits. If the network fails as well, the controller
+   * may not see the connection close.
    */
   async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;

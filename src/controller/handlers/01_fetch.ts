@@ -74,7 +74,7 @@ function metadataPartition(request: FetchRequest, apiVersion: number) {
   return isMetadata && topic.partitions[0]?.partition === 0 ? topic.partitions[0] : undefined;
 }
 
-/** An offset and epoch as the response has them; left out when null. */
+/** An offset and epoch in the format of the response; omitted when null. */
 function endOf(id: OffsetAndEpoch | null | undefined): { endOffset: number; epoch: number } | undefined {
   return id ? { endOffset: id.offset, epoch: id.epoch } : undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * CreateAcls (30), versions 1 to 3: adds ACLs (KIP-140, KIP-290). An existing one is not stored again and succeeds.
- * An invalid one does not affect the others.
+ * CreateAcls (30), versions 1 to 3: adds ACLs (KIP-140, KIP-290). Creating an existing ACL succeeds without storing it
+ * again. An invalid ACL does not affect the others.
  */
 
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";

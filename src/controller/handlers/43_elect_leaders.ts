@@ -1,4 +1,7 @@
-/** ElectLeaders (43), versions 0 to 2: elects preferred leaders, or unclean ones where there is none (KIP-460). */
+/**
+ * ElectLeaders (43), versions 0 to 2: elects preferred leaders, or unclean leaders for partitions without a leader
+ * (KIP-460).
+ */
 
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";

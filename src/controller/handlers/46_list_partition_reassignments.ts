@@ -21,7 +21,7 @@ export function listPartitionReassignmentsHandler(controller: ControllerContext)
   }, { needs: controller.access.onCluster(ClusterRight.DESCRIBE) });
 }
 
-/** Of the partitions asked for, or of all. */
+/** The reassignments of the requested partitions, or of all partitions. */
 function reassignmentsIn(image: MetadataImage, asked: ListPartitionReassignmentsRequest["topics"]) {
   const { byName } = image.topics;
   const wanted =

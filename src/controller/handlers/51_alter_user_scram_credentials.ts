@@ -60,7 +60,7 @@ function withCredential(requested: AlterUserScramCredentialsRequest["upsertions"
   return { name, mechanism: type, credential };
 }
 
-/** The only change of a user that one request may contain. */
+/** The change for one user; a request may contain only one. */
 function changeOf(
   deletions: readonly Deletion[],
   upsertions: readonly Upsertion[],

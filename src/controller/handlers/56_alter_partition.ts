@@ -122,7 +122,8 @@ function isrProblem(
   // A stopping broker does not join the ISR, but stays in it while its partition needs it.
   const mayBeIn = (id: NodeId) =>
     view.isActive(id) || (before.isr.includes(id) && view.image.brokers.get(id)?.fenced === false);
-  // One whose directory is not known yet could not lead, and would be the only one in sync after a reassignment.
+  // A replica whose directory is still unknown could not lead, and would be the only in-sync replica after a
+  // reassignment.
   const mayJoin = (id: NodeId) => view.isOnline(id, before) && !view.isFull(id, before);
   const isEligible = ({ brokerId, brokerEpoch }: IsrMember) =>
     mayBeIn(brokerId as NodeId) &&

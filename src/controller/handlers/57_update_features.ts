@@ -1,10 +1,10 @@
 /**
- * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778). All levels of a
- * request change or none does. On a failure the response has only one error, as in Apache Kafka 4.
+ * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778). All levels of a request change or
+ * none does. On a failure the response has only one error, as in Apache Kafka 4.
  *
- * kraft.version is the quorum's: raft changes it first, when everything else in the request can be done (KIP-853).
+ * The quorum owns kraft.version: raft changes it first, if the rest of the request can be applied (KIP-853).
  *
- * Not done: unsafe downgrades, as in Kafka.
+ * Unsafe downgrades are unsupported, as in Kafka.
  */
 
 import {

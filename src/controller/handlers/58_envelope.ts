@@ -36,7 +36,7 @@ export function envelopeHandler(controller: ControllerContext, handlers: readonl
       if (lengthCheckOf(api.response)(body)) {
         yield* encodeLongResponse(writer, dispatched, body);
       } else encodeResponse(writer, dispatched, body);
-      // Without the length, which the envelope has itself.
+      // Omits the length prefix, because the envelope has its own.
       return { errorCode: ErrorCode.NONE, responseData: writer.written.subarray(4) };
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -46,7 +46,7 @@ export function envelopeHandler(controller: ControllerContext, handlers: readonl
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });
 }
 
-/** The broker must then ask another controller, without its client noticing. */
+/** After NOT_CONTROLLER the broker must retry at another controller, without its client noticing. */
 function saysNotController({ api }: Handler, body: unknown): boolean {
   let isNotController = false;
   errorVisitorOf(api.response)(body, (code) => isNotController ||= code === ErrorCode.NOT_CONTROLLER);

@@ -1,8 +1,8 @@
 /**
- * BrokerRegistration (62), versions 0 to 4: a process of a broker enters the cluster, fenced, with a random
- * incarnation id (KIP-631). Its epoch is the offset of its registration. Another process with the same id is refused
- * while the first one is alive. Unlike in Kafka, a registration in the log is no proof of that, and a process that
- * has ended does not count either: after kill -9 a node is back at once, not after the session timeout.
+ * BrokerRegistration (62), versions 0 to 4: a broker process joins the cluster, fenced, with a random incarnation id
+ * (KIP-631). Its epoch is the offset of its registration. Another process with the same id is rejected while the first
+ * one is alive. Unlike in Kafka, a registration in the log does not prove that a process is alive, and a process that
+ * has ended blocks nothing: after kill -9 a node is back at once, not after the session timeout.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -63,7 +63,7 @@ async function register(
     await untilOthersAreKnown(controller, request, { connection, untilMs });
     const predecessor = await examinePredecessor(controller, request, connection);
     const outcome = await controller.write<number | null>((at) => {
-      // The process of this request may have ended, and then must not replace a newer one.
+      // The process that sent this request may have ended, and then must not replace a newer process.
       if (connection.closed) {
         return refuse(
           ErrorCode.DUPLICATE_BROKER_REGISTRATION,
@@ -93,9 +93,9 @@ const DISCOVERY_TIMEOUT_MS = 2_000;
 const CHECK_INTERVAL_MS = 10;
 
 /**
- * Waits until a new active controller knows which brokers are alive before it registers a process that has all
- * records. A registration takes the broker's replicas out of the ISR for a moment, and the other replicas in sync may
- * belong to dead brokers. Then only this process has the records, and the controller must remember that.
+ * Before registering a process that has all records, waits until a new active controller knows which brokers are alive.
+ * A registration briefly takes the broker's replicas out of the ISR, and the other in-sync replicas may be on dead
+ * brokers. In that case only this process has the records, and the controller must remember that.
  */
 async function untilOthersAreKnown(
   controller: ControllerContext,
@@ -136,10 +136,10 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 }
 
 /**
- * Finds out whether the registered process has ended. Its log directory is locked and its address is in use as long
- * as it runs. So a new process with either of them, together with the closed connection of the old heartbeats, is
- * proof. While that connection looks open, both are needed, and missed heartbeats: the request may be a delayed one
- * of a process that ended before the registered one started. Without any of this the old address is probed.
+ * Checks whether the registered process has ended. A running process keeps its log directory locked and its address in
+ * use. So if the old heartbeat connection is closed, a new process with either the directory or the address is proof.
+ * While that connection looks open, proof needs both, plus missed heartbeats: the request may be a delayed one from a
+ * process that ended before the registered one started. Without such proof, the old address is probed.
  */
 async function examinePredecessor(
   controller: ControllerContext,
@@ -149,7 +149,7 @@ async function examinePredecessor(
   const { quorum, probes, heartbeats, platform, isActive } = controller;
   const before = quorum.image.brokers.get(request.brokerId as NodeId);
   if (!isActive || before === undefined || before.incarnationId === request.incarnationId) return null;
-  // The close of the request's connection, if any, is known only after this turn.
+  // If the request's connection has closed, that becomes visible only after this event loop turn.
   await platform.timers.yield();
   const { epoch, id } = before;
   const isHeard = heartbeats.hasValidSession(before, platform.clock.monotonicMs());
@@ -216,9 +216,9 @@ function registrationRecords(
 }
 
 /**
- * Whether a process with all records of `previousEpoch` also has those of its predecessor. The predecessor may have
- * ended before it learned its own epoch. Then it never took part, and has no other records than those that it started
- * with.
+ * Whether a process with all records of `previousEpoch` also has all records of its predecessor. The predecessor may
+ * have ended before it learned its own epoch. In that case it was never active, and has only the records that it
+ * started with.
  */
 function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);
@@ -246,7 +246,7 @@ function requestProblem({ meta }: ControllerContext, request: BrokerRegistration
   return null;
 }
 
-/** Ids whose first 15 bytes are zero, and the sixteenth below 100: 15 bytes are the first 20 characters. */
+/** Reserved ids have 15 zero bytes (the first 20 characters) and a sixteenth byte below 100. */
 function isReserved(id: Uuid): boolean {
   return id.startsWith("AAAAAAAAAAAAAAAAAAAA") && id < ("AAAAAAAAAAAAAAAAAAAABk" as Uuid);
 }

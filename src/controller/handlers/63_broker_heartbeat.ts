@@ -94,7 +94,7 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   } else if (after === "stopping" && !mustWait) records.push(...leavePartitions(view, broker));
   const cordoned = view.metadataVersion >= MetadataVersion.V4_3_IV0 ? cordonChange(broker, request) : null;
   if (cordoned !== null) records.push(cordoned);
-  // Only when nothing else changes; otherwise the next heartbeat does it.
+  // Updated only when nothing else changes; otherwise left to the next heartbeat.
   if (records.length === 0 && after === "unfenced") records.push(...fullChanges(at, broker, request));
   controller.heartbeats.noteSlow(broker.id, request.slowLogDirs);
   if (records.length === 0 && after === "unfenced") {

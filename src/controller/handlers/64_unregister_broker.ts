@@ -1,7 +1,7 @@
 /**
- * UnregisterBroker (64), version 0: removes the registration of a broker, whose replicas stay offline (KIP-631). It
- * may register again when it starts, unless the request excludes it. A broker is not excluded while it has a replica
- * of a partition with a leader: one may have come after its drain.
+ * UnregisterBroker (64), version 0: removes the registration of a broker, whose replicas stay offline (KIP-631). The
+ * broker may register again when it starts, unless the request excludes it. A broker is not excluded while it has a
+ * replica of a partition with a leader: it may have received a replica after it was drained.
  */
 
 import type { NodeId } from "../../core/ids.ts";

@@ -75,12 +75,12 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const at = partition.replicas.indexOf(broker.id);
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  // The last replica in sync stays, and repairs itself: an eligible one may be away for long.
+  // The last in-sync replica stays and repairs itself, because an eligible replica may be offline for a long time.
   const isNeeded = (partition.isr.length > 0 ? partition.isr : partition.elr).every((id) => id === broker.id);
   if (directory === LOST_DIRECTORY && isNeeded) return ErrorCode.INELIGIBLE_REPLICA;
-  // Its former disk is lost or not mounted, so this log is empty. Without a leader it must not count as a possible
-  // one. A replica that is still eligible has moved here before that disk failed: at its registration a broker loses
-  // this where a disk is missing.
+  // The replica's former disk is lost or not mounted, so this log is empty. In a leaderless partition it must not count
+  // as a possible leader. A replica that is still eligible moved here before that disk failed: when a broker registers,
+  // its replicas on a missing disk lose their eligibility.
   const isReplaced = !isDirectoryOnline(broker, partition.directories[at] ?? directory) &&
     !(view.isElrEnabled && [...partition.isr, ...partition.elr].includes(broker.id));
   if (isReplaced && partition.leader < 0) return ErrorCode.INELIGIBLE_REPLICA;

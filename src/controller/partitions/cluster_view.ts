@@ -1,6 +1,5 @@
 /**
- * A metadata image with the questions that the rules for partitions ask: which brokers may lead, and the settings of
- * topics.
+ * A metadata image with the queries that the partition rules need: which brokers may lead, and the settings of topics.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -35,7 +34,7 @@ export class ClusterView {
     this.metadataVersion = metadataVersionOf(image);
   }
 
-  /** The listener between brokers; null for their first one. */
+  /** The inter-broker listener; null means the first listener of each broker. */
   get listener(): string | null {
     return this.#config.get("inter.broker.listener.name");
   }
@@ -47,7 +46,7 @@ export class ClusterView {
       : Number(this.#config.get(name as "group.max.size"));
   }
 
-  /** Why a topic cannot have these settings together, as far as remote storage goes; `before` is null for a new topic. */
+  /** Why this combination of remote storage settings is invalid for a topic; `before` is null for a new topic. */
   tieringProblem(
     settings: ReadonlyMap<string, string | null>,
     before: ReadonlyMap<string, string> | null,
@@ -66,8 +65,8 @@ export class ClusterView {
   }
 
   /**
-   * The refusal of a broker's request with this epoch; null when it is that of its registration. An earlier process of
-   * the broker has another one (KIP-631).
+   * The rejection of a broker's request with this epoch; null when the epoch matches the broker's registration. An
+   * earlier process of the broker has a different epoch (KIP-631).
    */
   staleBroker(id: number, epoch: number): Refusal | null {
     const broker = this.image.brokers.get(id as NodeId);
@@ -102,7 +101,7 @@ export class ClusterView {
     return Number(this.#setting(topic, "min.insync.replicas") ?? this.defaultMinIsr);
   }
 
-  /** The same where the metadata log does not say. */
+  /** The default `min.insync.replicas`, for topics without a value in the metadata log. */
   get defaultMinIsr(): number {
     return this.#config.get("min.insync.replicas");
   }
@@ -147,7 +146,7 @@ export class ClusterView {
     };
   }
 
-  /** The setting of the topic, or the one for all brokers, which has the same name. */
+  /** The topic's setting, or else the cluster-wide broker setting with the same name. */
   #setting(topic: string, name: string): string | undefined {
     return topicConfigs(this.image, topic).get(name) ?? brokerConfigs(this.image).get(name);
   }

@@ -43,7 +43,7 @@ export class MutationQuota {
     this.meters.useQuotas(quotas.values());
   }
 
-  /** `strictSince` is the first version of the API whose clients know the refusal. */
+  /** `strictSince` is the first API version whose clients know the quota error. */
   of(context: RequestContext, strictSince: number): MutationAllowance {
     const { meters } = this;
     const clock = this.#clock;

@@ -30,8 +30,8 @@ export function place(
 }
 
 /**
- * The records of new partitions, numbered from `first` on, one a step: the first active replica of each leads. Returns a
- * refusal when one has none.
+ * The records of new partitions, numbered from `first`, one partition per step. The first active replica of each
+ * partition leads. Returns a refusal when a partition has no active replica.
  */
 export function* newPartitions(
   view: ClusterView,
@@ -70,7 +70,7 @@ export function* newPartitions(
   return records;
 }
 
-/** What a partition's chosen replicas are held against. */
+/** The rules for validating a partition's chosen replicas. */
 interface AssignmentRules {
   /** The number of replicas that the other partitions have. */
   readonly replicationFactor?: number;

@@ -14,7 +14,7 @@ import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 export type Election =
   /** Keeps the current leader if possible, otherwise elects a replica with every acknowledged record. */
   | "online"
-  /** The same, but prefers the first replica even over the current leader. */
+  /** Like "online", but prefers the first replica even over the current leader. */
   | "preferred"
   /** Also elects a replica that may lack acknowledged records, when there is no other. */
   | "unclean";
@@ -95,13 +95,13 @@ class PartitionChange {
     this.#setAssignment(record);
     const state = this.#target.leaderRecoveryState;
     if (state !== undefined && state !== this.#before.leaderRecoveryState) record.leaderRecoveryState = state;
-    // The two ids are always there.
+    // The record always contains the two ids.
     return Object.keys(record).length > 2 ? { type: "PartitionChangeRecord", data: record } : null;
   }
 
   /**
-   * When the added replicas are in sync, the removed ones go (KIP-455). If more go than come, all remaining ones must
-   * be in sync.
+   * When the added replicas are in sync, the old ones are removed (KIP-455). If more replicas are removed than added,
+   * all remaining replicas must be in sync.
    */
   #completeReassignment(): void {
     if (this.#adding.length === 0 && this.#removing.length === 0) return;
@@ -150,9 +150,9 @@ class PartitionChange {
   }
 
   /**
-   * Chooses among the replicas in sync, or the eligible ones when none is in sync, the current leader first; then the
-   * last resorts. A replica in sync has every record. As long as there is one, even if it cannot lead now, no
-   * eligible one replaces it.
+   * Chooses among the in-sync replicas, or the eligible replicas when the ISR is empty, the current leader first; then
+   * tries the fallbacks. An in-sync replica has every record. While one exists, no eligible replica replaces it, even
+   * if it cannot lead now.
    */
   #chooseLeader(): { readonly leader: NodeId; readonly isUnclean: boolean } {
     const { isAcceptableLeader } = this.#context;
@@ -209,9 +209,9 @@ class PartitionChange {
   }
 
   /**
-   * Remembers the last leader when no replica is in sync, and forgets it when there is a leader again. In a partition
-   * without a leader it is the last replica in sync. Kafka remembers none in that case, and after a power cut of all
-   * machines only an administrator can bring the partition back.
+   * Remembers the last leader when the ISR becomes empty, and forgets it when there is a leader again. If the partition
+   * had no leader, remembers the last in-sync replica instead. Kafka remembers no replica in that case, so after a
+   * power cut of all machines only an administrator can bring the partition back.
    */
   #lastKnownElr(record: ChangeFields): readonly NodeId[] {
     const before = this.#before;

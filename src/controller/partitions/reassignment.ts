@@ -12,9 +12,9 @@ export function isReassigning(partition: PartitionImage): boolean {
 }
 
 /**
- * The change that starts a reassignment to `replicas` and replaces a running one. Replicas that the old reassignment
- * added stay until the new ones are in sync if they are, or were last, in sync themselves: only they may have all
- * records.
+ * The change that starts a reassignment to `replicas` and replaces a running one. Replicas added by the old
+ * reassignment may be the only ones with all records. So if they are in sync, or were the last in sync, they stay until
+ * the new replicas are in sync.
  */
 export function startReassignment(partition: PartitionImage, replicas: readonly NodeId[]): PartitionTarget {
   const { addingReplicas, isr, elr, lastKnownElr } = partition;

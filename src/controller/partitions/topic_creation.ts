@@ -19,7 +19,9 @@ import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResult = CreateTopicsResponse["topics"][number];
 
-/** How many partitions one request may create: all of it is one batch of the metadata log. */
+/**
+ * The maximum number of partitions that one request may create, because they all go into one batch of the metadata log.
+ */
 export const MAX_PARTITIONS_PER_REQUEST = 10_000;
 
 /** The state that all topics of one request share. */
@@ -51,7 +53,7 @@ export class TopicCreations {
     this.#context = context;
   }
 
-  /** Plans a topic, or returns why it is refused; one partition a step. */
+  /** Plans a topic, one partition per step, or returns why it is rejected. */
   *plan(topic: TopicRequest): Generator<void, TopicCreation | Refusal> {
     const problem = this.#nameProblem(topic.name);
     if (problem !== null) return problem;

@@ -21,7 +21,7 @@ function targetReplicas({ replicas, removingReplicas }: PartitionImage): readonl
   return replicas.filter((id) => !removingReplicas.includes(id));
 }
 
-/** The input for the planner, with the known loads of partitions, in steps; the last one returns it. */
+/** Builds the planner's input in steps, with the known partition loads; the last step returns the input. */
 export function* balanceInput(
   view: ClusterView,
   loads?: PartitionLoads,

@@ -1,4 +1,4 @@
-/** Removes delegation tokens that have expired (KIP-48). They are refused at a login before that, too. */
+/** Removes expired delegation tokens (KIP-48). Logins with an expired token fail even before its removal. */
 
 import type { ControllerContext } from "../context.ts";
 import { isExpired } from "../delegation_tokens.ts";

@@ -37,7 +37,7 @@ export function kraftUpgrade(controller: ControllerContext): UpkeepTask {
   };
 }
 
-/** Finalizes a kraft.version; null when it is committed. */
+/** Finalizes a kraft.version; the result is null once the change is committed. */
 export async function upgradeKRaftVersion(
   { quorum }: ControllerContext,
   kraftVersion: number,

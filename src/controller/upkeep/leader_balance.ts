@@ -1,8 +1,8 @@
 /**
- * Makes preferred replicas leaders again (`auto.leader.rebalance.enable`). Kafka checks every five minutes, so for
- * most of that time a restarted broker has no work and the others have its work. Here it also happens
- * `leader.rebalance.delay.ms` after the last preferred replica has come back into sync: late enough not to disturb a
- * broker that is still starting, and to move all its partitions at once.
+ * Makes preferred replicas leaders again (`auto.leader.rebalance.enable`). Kafka checks every five minutes, so for most
+ * of that time a restarted broker is idle and the others carry its load. Here the election also runs
+ * `leader.rebalance.delay.ms` after the last preferred replica is back in sync: late enough to leave a starting broker
+ * alone, and to move all its partitions at once.
  */
 
 import { directoryOf } from "../../metadata/directories.ts";

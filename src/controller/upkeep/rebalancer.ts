@@ -20,9 +20,9 @@ import type { UpkeepTask } from "./task.ts";
 const CHECK_MS = 300_000;
 /** The pause between a finished move and the next one. */
 const PAUSE_MS = 100;
-/** How long to wait for the loads of partitions: a heartbeat and a little. */
+/** How long to wait for the partition loads: slightly more than one heartbeat interval. */
 const LOADS_TIMEOUT_MS = 3_000;
-/** How many moves may run at a time that only change the order of replicas and copy nothing. */
+/** The limit of concurrent moves that only reorder replicas and copy no data. */
 const MAX_REORDERED = 1_000;
 
 export class Rebalancer implements UpkeepTask {

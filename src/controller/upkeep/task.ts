@@ -8,7 +8,7 @@ import type { ControllerContext } from "../context.ts";
 export interface UpkeepTask {
   /** The interval between runs without a change, in milliseconds; Infinity: it runs only after changes. */
   intervalMs(): number;
-  /** The delay of the first run after the controller has become active, in milliseconds, if it is a shorter one. */
+  /** The delay in milliseconds of the first run after the controller becomes active, if shorter than the interval. */
   readonly firstMs?: number;
   /**
    * The delay of a run after a change, in milliseconds; null: the change is irrelevant. Further changes start the
@@ -28,7 +28,7 @@ export class TaskRunner {
   readonly #task: UpkeepTask;
   #timer: Timer | null = null;
   #dueMs = Infinity;
-  /** When the first change since the last run came; null when there was none. */
+  /** The time of the first change since the last run; null when there was none. */
   #wantedMs: number | null = null;
   #isActive = false;
   #isRunning = false;

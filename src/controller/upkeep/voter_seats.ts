@@ -1,8 +1,8 @@
 /**
  * Replaces a voter that has been silent for `controller.seat.timeout.ms` with another controller. Until then the next
- * failure may stop the cluster, although other nodes could vote. Only where controllers become voters automatically;
- * a configured list of voters does not change. The silent one becomes an observer when it comes back, and waits for
- * its turn like any other.
+ * failure may stop the cluster, although other nodes could vote. Applies only where controllers become voters
+ * automatically; a configured list of voters does not change. When the silent voter comes back, it becomes an observer
+ * and waits for its turn like any other.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -48,7 +48,8 @@ export class VoterSeats implements UpkeepTask {
     const { voters, observers } = quorum.describe();
     const silent = voters.find((one) => this.#isSilent(one, nowMs));
     if (silent === undefined) return null;
-    // An even number of voters survives no more failures than one voter less, so no replacement has to join first.
+    // An even number of voters tolerates no more failures than the odd number below it, so no replacement has to join
+    // first.
     const isSpare = voters.length % 2 === 0;
     const heir = isSpare ? undefined : observers.find((one) => this.#mayVote(one, nowMs));
     if (!isSpare && (heir === undefined || !await this.#seat(heir))) return null;

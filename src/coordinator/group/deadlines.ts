@@ -10,7 +10,7 @@ export class Deadline<T> {
   readonly what: T;
   /** When it is due, in milliseconds; Infinity while disarmed. */
   dueMs = Infinity;
-  /** Where the heap has it: never after `dueMs` while armed, Infinity when nowhere. */
+  /** Its time in the heap: never after `dueMs` while armed, Infinity when it is not in the heap. */
   queuedMs = Infinity;
 
   constructor(what: T) {
@@ -37,7 +37,7 @@ export class Deadlines<T> {
     return this.#armed;
   }
 
-  /** How many entries the heap has; more than are armed, but not many more. */
+  /** The number of heap entries; slightly more than the number of armed deadlines. */
   get queued(): number {
     return this.#heap.size;
   }

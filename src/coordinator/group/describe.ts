@@ -46,7 +46,7 @@ function describeMissing(groupId: string, apiVersion: number, why: string): Desc
 }
 
 function describe(group: ClassicGroup): DescribedGroup {
-  // Between generations the protocol is not settled, so neither is what members say through it.
+  // Between generations the protocol is not yet chosen, so the members' protocol data is not final either.
   const stable = group.state === "Stable";
   return {
     errorCode: ErrorCode.NONE,

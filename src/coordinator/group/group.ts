@@ -1,6 +1,6 @@
 /**
- * The interface of a group of any type. Requests that every type answers (ListGroups, DeleteGroups, the requests about
- * offsets) and retention use only this. The requests of a type's own members look their group up by type, with
+ * The interface of a group of any type. Retention and the requests that apply to every type (ListGroups, DeleteGroups,
+ * the offset requests) use only this interface. Type-specific member requests look up their group by type, with
  * `GroupShardState.groupOf`.
  */
 

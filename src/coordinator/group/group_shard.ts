@@ -111,13 +111,13 @@ export class GroupShard {
     this.#state.topics = topics;
   }
 
-  /** Takes over a record of the log; only before "loaded". `producerId` is that of its transaction. */
+  /** Replays a record from the log; only before "loaded". `producerId` identifies the record's transaction. */
   replay(record: GroupRecord, producerId: Long = -1): void {
     assert(this.#state.phase === "loading", "records are replayed before a shard is loaded");
     applyRecord(this.#state, record, producerId);
   }
 
-  /** Takes over the end of a transaction from the log; only before "loaded". */
+  /** Replays a transaction marker from the log; only before "loaded". */
   replayMarker(marker: Pick<ShardMarker, "producerId" | "committed">): void {
     assert(this.#state.phase === "loading", "markers are replayed before a shard is loaded");
     applyMarker(this.#state, marker);
@@ -133,7 +133,9 @@ export class GroupShard {
     return state.takeEffects();
   }
 
-  /** The patterns whose matches a heartbeat must contain: those that the group does not know, or looked up long ago. */
+  /**
+   * The patterns whose matches a heartbeat must contain: those that are new to the group or were last matched long ago.
+   */
   patternsToMatch(request: ConsumerGroupHeartbeatRequest, topicsVersion: number, nowMs: number): string[] {
     return patternsToMatch(this.#state, request, { topicsVersion, nowMs });
   }
@@ -142,7 +144,7 @@ export class GroupShard {
     return this.#state.groups.size;
   }
 
-  /** Groups that are kept for a release that serves them. */
+  /** Groups that are preserved for a release that supports them. */
   get keptGroups(): Iterable<Pick<KeptGroup, "groupId" | "type">> {
     return this.#state.groupsOf("streams");
   }
@@ -160,7 +162,10 @@ export class GroupShard {
     verifyShard(this.#state);
   }
 
-  /** The committed offsets by group, of groups of every kind; those that come or go meanwhile are seen or not. */
+  /**
+   * The committed offsets by group, for all group types. Groups added or removed during the iteration may or may not
+   * appear.
+   */
   *committed(): Generator<readonly [groupId: string, offsets: GroupOffsets]> {
     const { offsets } = this.#state;
     for (const groupId of offsets.groupIds()) yield [groupId, offsets.group(groupId)];
@@ -173,7 +178,7 @@ export class GroupShard {
     return counts;
   }
 
-  /** All groups, for metrics; those that come or go between two of them are seen or not. */
+  /** All groups, for metrics. Groups added or removed during the iteration may or may not appear. */
   *summaries(): Generator<GroupSummary> {
     const { groups, offsets } = this.#state;
     for (const group of groups.values()) {
@@ -294,7 +299,7 @@ function onTick(state: GroupShardState): void {
 
 function onDeadline(state: GroupShardState, deadline: Deadline<GroupTimer>): void {
   const { what } = deadline;
-  // A classic group that is being made one of the consumer protocol stays as it is until that is done, or is not.
+  // A classic group that is being converted to a consumer group stays unchanged until the conversion succeeds or fails.
   if (what.group?.type === "classic" && state.isWriting(what.group.groupId)) {
     return state.armIn(deadline, RETRY_MS);
   }

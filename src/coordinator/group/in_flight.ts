@@ -24,7 +24,7 @@ export interface PendingAppend {
 }
 
 export interface InFlightAppend extends PendingAppend {
-  /** Whose records these are; null when the group has no state but its offsets. */
+  /** The group that these records belong to; null when the group has no state except its offsets. */
   readonly group: ClassicGroup | null;
   readonly records: readonly GroupRecord[];
   /** Reverts the changes that were made in expectation of the append; called when it has failed, however late. */
@@ -40,7 +40,7 @@ export interface InFlightAppend extends PendingAppend {
 export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
   /** Ids are consecutive, so the place of an append follows from its id. */
   readonly #queue = new Deque<Append>();
-  /** The first append whose waiters have not been given up. */
+  /** The first append whose waiters have not timed out. */
   #firstWaitingId = 1;
   #nextId = 1;
 

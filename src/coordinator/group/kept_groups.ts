@@ -1,7 +1,7 @@
 /**
- * Streams groups (KIP-1071) that another release left in the log. They are not served yet: their records stay for a
- * release that does, and nobody gets their ids. Kafka gives the id of an empty streams group to the first classic
- * member; here that needs a DeleteGroups.
+ * Streams groups (KIP-1071) that another release left in the log. They are not supported yet: their records are kept
+ * for a release that supports them, and their ids stay reserved. Kafka gives the id of an empty streams group to the
+ * first classic member; here that needs a DeleteGroups.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -12,11 +12,11 @@ import type { GroupShardState } from "./shard_state.ts";
 export interface KeptRecord {
   readonly type: "kept";
   readonly key: { readonly groupId: string };
-  /** Whose record it is; null for one of the group. */
+  /** The member that the record belongs to; null for a record of the group itself. */
   readonly memberId: string | null;
   /** The whole key as it is in the log. */
   readonly keyBytes: Uint8Array;
-  /** Without its bytes, which only the log needs. */
+  /** The value without its bytes, which only the log needs. */
   readonly value: Uint8Array | null;
 }
 
@@ -45,14 +45,14 @@ export class KeptGroup implements Group {
     else this.records.set(name, record);
   }
 
-  /** Members cannot send heartbeats here: after the time of a session they are gone. */
+  /** Members cannot send heartbeats here, so they count as gone after one session timeout. */
   get state(): "Empty" | "Stable" {
     const { now, loadedAtMs } = this.#shard;
     const hasMembers = [...this.records.values()].some(({ memberId }) => memberId !== null);
     return hasMembers && now.monotonicMs < loadedAtMs + SESSION_TIMEOUT_MS ? "Stable" : "Empty";
   }
 
-  /** The offsets of a group with members are theirs. */
+  /** While a group has members, its offsets belong to them. */
   checkCommit({ type, request }: Commit): number {
     const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
     const isAnonymous = type === "txnOffsetCommit" && epoch === -1 && memberId === "" &&

@@ -14,7 +14,7 @@ import { describeShareError } from "./share/describe.ts";
 import { stateChangeError } from "./share/state_changes.ts";
 import type { GroupRequest, GroupResponse } from "./types.ts";
 
-/** The response that refuses `request` as a whole with `errorCode`. */
+/** The response that rejects the whole `request` with `errorCode`. */
 export function refuseGroupRequest(request: GroupRequest, errorCode: number): GroupResponse {
   switch (request.type) {
     case "joinGroup": {

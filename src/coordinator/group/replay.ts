@@ -17,8 +17,8 @@ import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
 
 /**
- * Applies a committed record; `producerId` is -1 outside of transactions. Members and generations of the shard's own
- * groups have changed when the record was made; offsets and the end of a group wait until here.
+ * Applies a committed record; `producerId` is -1 outside transactions. For the shard's own groups, members and
+ * generations already changed when the record was built; offsets and the deletion of a group take effect only here.
  */
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
@@ -34,7 +34,7 @@ export function applyRecord(shard: GroupShardState, record: GroupRecord, produce
   }
 }
 
-/** A group begins with its first record, whichever that is, and ends with the tombstone of its epoch. */
+/** A group is created by its first record of any type, and deleted by the tombstone of its epoch record. */
 function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecord): void {
   const { groupId } = record.key;
   let group = shard.groupOf(groupId, "consumer");
@@ -76,7 +76,7 @@ function applyOffset(
   producerId: Long,
 ): void {
   const { offsets, pendingOffsets } = shard;
-  // The offset was on its way while its group was deleted.
+  // The offset was in flight while its group was deleted.
   if (value !== null && shard.phase === "serving" && !shard.groups.has(key.group)) {
     shard.createGroup(key.group);
   }
@@ -86,7 +86,7 @@ function applyOffset(
   offsets.apply(key, value);
 }
 
-/** A transaction has ended: what it committed takes effect, or is forgotten. */
+/** A transaction has ended: its offsets take effect or are discarded. */
 export function applyMarker(
   shard: GroupShardState,
   { producerId, committed }: Pick<ShardMarker, "producerId" | "committed">,
@@ -100,7 +100,7 @@ export function applyMarker(
   }
 }
 
-/** The whole log has been replayed: offsets get their groups, members their sessions. */
+/** The whole log has been replayed: creates the groups for the offsets and starts the members' sessions. */
 export function finishLoading(shard: GroupShardState): void {
   shard.loadedAtMs = shard.now.monotonicMs;
   for (const groupId of [...shard.offsets.groupIds(), ...shard.pendingOffsets.groupIds()]) {

@@ -28,10 +28,10 @@ import type {
 
 /** Reasons may quote clients. */
 const MAX_REASON_LENGTH = 300;
-/** How much of a client's name is in the ids of its members: in any script they fit into a string of Kafka's. */
+/** The maximum length of the client's name in a member id, so that the id fits into a Kafka string in any alphabet. */
 const MAX_NAME_LENGTH = 10_000;
 
-/** Records to append, and how the append is to be followed up. */
+/** Records to append, and the callbacks for the result of the append. */
 interface AppendOptions extends Omit<InFlightAppend, "appendId" | "dueMs" | "waiters" | "settled"> {
   /** Called when the append has ended. */
   readonly onSettled?: OnSettled | undefined;
@@ -43,7 +43,7 @@ export class GroupShardState {
   phase: "loading" | "serving" | "unloaded" = "loading";
   /** The groups of all types, by id. */
   readonly groups = new Map<string, Group>();
-  /** When the whole log had been read. */
+  /** The time at which the log was fully loaded. */
   loadedAtMs = 0;
   /** The topics of the cluster; null until the driver has set them. */
   topics: TopicsImage | null = null;
@@ -52,16 +52,16 @@ export class GroupShardState {
   readonly inFlight = new InFlightAppends();
   readonly deadlines = new Deadlines<GroupTimer>();
   readonly retention = new Deadline<GroupTimer>({ kind: "retention", group: null, memberId: "" });
-  /** Where the sweep for expired offsets stands; null between sweeps. */
+  /** The position of the sweep for expired offsets; null between sweeps. */
   sweep: Iterator<Group> | null = null;
   now: Moment = { monotonicMs: 0, wallMs: 0 };
   #replies: Reply[] = [];
   #appends: Append[] = [];
   #transitions: Transition[] = [];
   #tooLarge: string[] = [];
-  /** Groups that change with records which are on their way, and the requests that wait for these. */
+  /** Groups with records in flight, and the requests that wait for these records. */
   readonly #writing = new Map<string, Deque<GroupRequest>>();
-  /** The requests of groups that have been written since. */
+  /** Deferred requests whose group's write has finished. */
   readonly #ready = new Map<string, Deque<GroupRequest>>();
 
   constructor(config: GroupConfig, newUuid: MemberIdSource) {
@@ -94,7 +94,10 @@ export class GroupShardState {
     this.#replies.push({ token, response });
   }
 
-  /** Answers a request when an append has ended: with `response` if it is committed, or with what `refuse` makes. */
+  /**
+   * Responds to a request when an append has ended: with `response` if it is committed, otherwise with the result of
+   * `refuse`.
+   */
   replyWhenSettled(
     token: Token,
     response: GroupResponse,
@@ -125,8 +128,8 @@ export class GroupShardState {
   }
 
   /**
-   * Changes a consumer group: with records that take effect when they are committed. `onFate` is called when it is known
-   * whether they are, which may be long after `onSettled`.
+   * Changes a consumer group through records that take effect when they are committed. `onFate` is called when the
+   * outcome of the commit is known, which may be long after `onSettled`.
    */
   write(
     groupId: string,
@@ -155,7 +158,7 @@ export class GroupShardState {
     return this.#writing.has(groupId);
   }
 
-  /** Keeps a request for later if its group is being written; it must not hold bytes of a buffer. */
+  /** Defers a request if its group is being written. The request must not reference bytes of a buffer. */
   defer(groupId: string, request: GroupRequest): boolean {
     const waiting = this.#writing.get(groupId);
     waiting?.pushLast(request);
@@ -180,8 +183,8 @@ export class GroupShardState {
   }
 
   /**
-   * Calls `then` when everything that is in flight now has ended; at once when nothing is. With NONE when it is known
-   * how, otherwise with the error for the client.
+   * Calls `then` when all appends now in flight have ended, or at once if there are none. Passes NONE when their
+   * outcome is known, otherwise the error for the client.
    */
   afterInFlight(then: OnSettled): void {
     const { last } = this.inFlight;
@@ -206,7 +209,7 @@ export class GroupShardState {
     for (const group of this.groups.values()) if (isOfType(group, type)) yield group;
   }
 
-  /** Adds a group, in the place of a classic group with its id. */
+  /** Adds a group, replacing any classic group with the same id. */
   putGroup(group: Group): void {
     const classic = this.groupOf(group.groupId, "classic");
     if (classic !== undefined) this.disarmGroup(classic);
@@ -246,7 +249,7 @@ export class GroupShardState {
     if (trivial) this.dropGroup(group);
   }
 
-  /** Whether the log accepts a record of this size about the group's members. Otherwise this is logged. */
+  /** Whether the log accepts a record of this size for the group's members. Logs a message if not. */
   hasRoomFor(group: ClassicGroup, bytes: number): boolean {
     if (bytes <= this.config.maxRecordBytes) return true;
     this.#tooLarge.push(group.groupId);

@@ -47,7 +47,7 @@ import type {
 
 export type { Moment, Token };
 
-/** The configuration of the group coordinator; each field is Kafka's key of the same words. */
+/** The configuration of the group coordinator; each field matches the Kafka config of the same name. */
 export interface GroupConfig {
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
@@ -68,7 +68,7 @@ export interface GroupConfig {
   readonly share: ShareGroupConfig;
 }
 
-/** The configuration of share groups; those with a group id may be set for the group. */
+/** The configuration of share groups; settings that take a group id may be overridden per group. */
 export interface ShareGroupConfig extends GroupTimes {
   /** `group.share.max.size` */
   readonly maxSize: number;
@@ -76,14 +76,14 @@ export interface ShareGroupConfig extends GroupTimes {
   readonly stateTimeoutMs: number;
 }
 
-/** The times of groups whose partitions the coordinator assigns. */
+/** The time settings of groups whose partitions the coordinator assigns. */
 export interface GroupTimes {
   sessionTimeoutMs(groupId: string): number;
   heartbeatIntervalMs(groupId: string): number;
   assignmentIntervalMs(groupId: string): number;
 }
 
-/** The configuration of groups of the consumer protocol; those with a group id may be set for the group. */
+/** The configuration of consumer-protocol groups; settings that take a group id may be overridden per group. */
 export interface ConsumerGroupConfig extends GroupTimes {
   /** `group.consumer.assignors`: what members may ask for; the first is the default. */
   readonly assignors: readonly string[];
@@ -100,7 +100,7 @@ export type MemberIdSource = () => string;
 
 /** The sender of a request. */
 export interface GroupRequestContext {
-  /** The version of the request; some answers depend on it. */
+  /** The version of the request; some responses depend on it. */
   readonly apiVersion: number;
   /** The client id of the request header; empty when null. */
   readonly clientId: string;
@@ -108,15 +108,15 @@ export interface GroupRequestContext {
   readonly clientHost: string;
 }
 
-/** One group of an OffsetFetch request; versions 0 to 7 are a request for a single one. */
+/** One group of an OffsetFetch request; versions 0 to 7 request a single group. */
 export type OffsetFetchGroup = OffsetFetchRequest["groups"][number];
-/** The answer for one group of an OffsetFetch request. */
+/** The result for one group of an OffsetFetch request. */
 export type OffsetFetchGroupResult = NonNullable<OffsetFetchResponse["groups"]>[number];
-/** The answer for one group of a DescribeGroups request. */
+/** The result for one group of a DescribeGroups request. */
 export type DescribedGroup = DescribeGroupsResponse["groups"][number];
-/** The answer for one group of a ListGroups request. */
+/** The result for one group of a ListGroups request. */
 export type ListedGroup = ListGroupsResponse["groups"][number];
-/** The answer for one group of a DeleteGroups request. */
+/** The result for one group of a DeleteGroups request. */
 export type DeletedGroup = DeleteGroupsResponse["results"][number];
 
 /** A topic that no longer exists. Offsets committed for a topic of the same name and another id stay. */
@@ -125,7 +125,7 @@ export interface DeletedTopic {
   readonly topicId: string;
 }
 
-/** The answer for one group of a ConsumerGroupDescribe request. */
+/** The result for one group of a ConsumerGroupDescribe request. */
 export type DescribedConsumerGroup = ConsumerGroupDescribeResponse["groups"][number];
 
 /** The requests of clients to a shard. */
@@ -143,7 +143,7 @@ export type GroupRequest =
     request: TxnOffsetCommitRequest;
     transaction: ShardTransaction;
   }
-  /** A transaction ends that may have offsets in this shard. */
+  /** The end of a transaction that may have offsets in this shard. */
   | { type: "endTransaction"; token: Token; marker: ShardMarker }
   | { type: "offsetFetch"; token: Token; group: OffsetFetchGroup; requireStable: boolean }
   | { type: "offsetDelete"; token: Token; request: OffsetDeleteRequest }
@@ -162,7 +162,7 @@ export type GroupRequest =
 /** The requests of one type. */
 export type RequestOf<Type extends GroupRequest["type"]> = Extract<GroupRequest, { readonly type: Type }>;
 
-/** A member of the consumer protocol comes, stays or goes. */
+/** A consumer-protocol member joins, stays or leaves. */
 export interface ConsumerHeartbeat {
   readonly type: "consumerHeartbeat";
   readonly token: Token;
@@ -170,7 +170,10 @@ export interface ConsumerHeartbeat {
   readonly request: ConsumerGroupHeartbeatRequest;
   /** The topics of the patterns that {@link GroupShard.patternsToMatch} named. */
   readonly matches: ReadonlyMap<string, readonly string[]>;
-  /** Differs when other topics may match than before: after some came or went, and after permissions have changed. */
+  /**
+   * Changes whenever patterns may match different topics: after topics are created or deleted, and after permissions
+   * change.
+   */
   readonly topicsVersion: number;
 }
 
@@ -232,7 +235,7 @@ export interface Transition {
 /** The effects of a step, which the driver carries out. */
 export interface Effects extends ShardEffects<GroupRecord, GroupResponse> {
   readonly transitions: readonly Transition[];
-  /** Groups of which something was refused because their record would be larger than the log takes. */
+  /** Groups for which something was rejected because their record would exceed the log's size limit. */
   readonly tooLarge: readonly string[];
 }
 

@@ -6,7 +6,7 @@ import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import { isOfType } from "./group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 
-/** Throws an InvariantError unless everything that the steps rely on holds. */
+/** Throws an InvariantError unless all invariants of the steps hold. */
 export function verifyShard(shard: GroupShardState): void {
   const inFlight = new Map<ClassicGroup | null, number>();
   for (const { group } of shard.inFlight) inFlight.set(group, (inFlight.get(group) ?? 0) + 1);
@@ -70,7 +70,7 @@ function verifyMembers(group: ClassicGroup): void {
   }
 }
 
-/** A session runs, or an answer is due that will start one. */
+/** The member has a running session, or waits for a response that will start one. */
 function isWatched(member: Member): boolean {
   if (member.session.dueMs !== Infinity) return true;
   return !member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null);

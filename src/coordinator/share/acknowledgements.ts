@@ -11,7 +11,7 @@ export const AcknowledgeType = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW
 export interface AcknowledgementBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** One for all offsets, or one for each. */
+  /** Either one type for all offsets, or one type per offset. */
   readonly acknowledgeTypes: readonly number[];
   /** The worker's reason for a release or a rejection; only Sluice's clients send it. */
   readonly reason?: string | null;

@@ -12,7 +12,7 @@ import { isReady, newRun, type Run, sizeOf, type Unit, type Window } from "./win
 export interface Demand {
   readonly member: string;
   readonly maxRecords: number;
-  /** New ranges end at the first border of batches after this many records. */
+  /** New ranges end at the first batch boundary after this many records. */
   readonly batchSize: number;
   /** Mode `record_limit`. Otherwise `maxRecords` is rounded up to the end of a batch. */
   readonly isStrict: boolean;
@@ -48,8 +48,8 @@ const MAX_BLOCKED = 40_000;
 const MAX_DELAYED = 20_000_000;
 
 /**
- * How many more records may be locked. Kafka limits the span from the start offset on, with its finished records. Where
- * records may wait, only those count that are locked or ready.
+ * How many more records may be locked. Kafka limits the whole span from the start offset, including finished records.
+ * Where records may wait, only locked or ready records count.
  */
 export function roomOf(window: Window, settings: ShareSettings): number {
   if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
@@ -90,7 +90,7 @@ export class Acquisition {
   readonly #settings: ShareSettings;
   readonly #demand: Demand;
   readonly #budget: number;
-  /** It stays false: records that are not read yet must not be passed, or the order of keys would be lost. */
+  /** Once false, it stays false: skipping unread records would break the order of keys. */
   #hasRoom = true;
   /** The offset after the last offered batch. */
   #position = 0;
@@ -176,7 +176,7 @@ export class Acquisition {
     this.hasSkipped = true;
   }
 
-  /** Makes the records of a batch ready that are read for the first time, unless they have to wait. */
+  /** Makes the newly read records of a batch ready, unless they have to wait. */
   #admit(batch: OfferedBatch, now: Moment): void {
     const window = this.#window;
     const { delays, ordersKeys } = this.#settings;
@@ -194,7 +194,7 @@ export class Acquisition {
     }
   }
 
-  /** The unit of new records: that of the batch before, until it has `batchSize` records. */
+  /** The unit for new records: the previous batch's unit, until that unit has `batchSize` records. */
   #unitFor(run: Run): Unit {
     const { isStrict, batchSize } = this.#demand;
     const open = this.#open;
@@ -217,7 +217,7 @@ export class Acquisition {
       if (offset < run.first || offset > run.last) continue;
       if (checkpoint !== null && isDueBefore(dueMs, offset, checkpoint.dueMs, checkpoint.dueOffset)) continue;
       kept++;
-      // A due record does not pass those that were due before it: a checkpoint relies on this order.
+      // A due record does not overtake records that were due earlier: a checkpoint relies on this order.
       const waits = dueMs > wallMs || checkpoint !== null ||
         isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset);
       if (delays && count === 0 && waits) {
@@ -265,8 +265,8 @@ export class Acquisition {
   }
 
   /**
-   * How many records of a run may be acquired. A record that crashes its worker takes all others of the fetch with it.
-   * So records that have failed often are delivered in ever smaller parts, and for the last time alone.
+   * How many records of a run may be acquired. A record that crashes its worker also fails all other records of the
+   * fetch. So records that have failed often are delivered in ever smaller parts, and alone on the last attempt.
    */
   #allowance({ unit, count }: Run): number {
     const { deliveryLimit } = this.#settings;

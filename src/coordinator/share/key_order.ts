@@ -11,7 +11,7 @@ export interface Blocked {
 
 export class KeyOrder {
   readonly offsets = new OffsetSet();
-  /** For each key with an unfinished record, those that follow it; null while none does. */
+  /** For each key with an unfinished record, the records queued behind it; null while there are none. */
   readonly #queues = new Map<number, Deque<Blocked> | null>();
 
   /** Adds a record; returns whether it is the first of its key, and so may be delivered. */
@@ -31,7 +31,7 @@ export class KeyOrder {
   finish(key: number): Blocked | undefined {
     const queue = this.#queues.get(key);
     for (let next = queue?.takeFirst(); next !== undefined; next = queue?.takeFirst()) {
-      // Retention may have deleted it.
+      // Retention may have deleted the next record.
       if (this.offsets.delete(next.offset)) return next;
     }
     this.#queues.delete(key);

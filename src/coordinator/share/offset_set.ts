@@ -1,4 +1,4 @@
-/** A set of offsets that takes about one bit for each where they are dense. */
+/** A set of offsets that uses about one bit per offset where the offsets are dense. */
 
 const BLOCK_OFFSETS = 1024;
 
@@ -8,7 +8,7 @@ interface Block {
 }
 
 export class OffsetSet {
-  /** By the first offset that they can hold. */
+  /** The blocks, keyed by the first offset that each can hold. */
   readonly #blocks = new Map<number, Block>();
   #size = 0;
   #first = Infinity;

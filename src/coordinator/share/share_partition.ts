@@ -37,7 +37,7 @@ export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRej
 
 /** A checkpoint is written when the stored ranges have grown by this many. */
 const CHECKPOINT_RANGES = 8_000;
-/** Due records become ready up to this many runs; the others stay where they take less memory. */
+/** Due records are made ready only up to this many runs; the rest stay delayed, where they use less memory. */
 const READY_RUNS = 500;
 /** The longest wait for a due time, because the wall clock may jump. */
 const CLOCK_CHECK_MS = 1_000;
@@ -47,7 +47,7 @@ export class SharePartition {
   /** The driver replaces them when the configs change. */
   settings: ShareSettings;
   readonly #window: Window;
-  /** A copy of the stored ranges, kept where they can grow without limit. */
+  /** A copy of the stored ranges, kept when the ranges can grow without limit. */
   #stored: StateBatches;
   #checkpointAt = CHECKPOINT_RANGES;
   #mustWrite = false;
@@ -180,7 +180,7 @@ export class SharePartition {
     return before - unfinished();
   }
 
-  /** The changes to store; null when there are none, or until {@link onWritten} is called for the last ones. */
+  /** The changes to store; null when there are none, or until {@link onWritten} is called for the previous write. */
   takeWrite(): StateWrite | null {
     if (this.#isWriting || !this.#mustWrite) return null;
     [this.#isWriting, this.#mustWrite] = [true, false];
@@ -240,7 +240,7 @@ export class SharePartition {
     this.#mustWrite = true;
   }
 
-  /** Whether the log has not been searched yet for all records that waited at the last checkpoint. */
+  /** True until the log has been searched for all records that were waiting at the last checkpoint. */
   get #isRestoring(): boolean {
     return this.#window.runs.some(({ checkpoint }) => checkpoint !== null);
   }
@@ -282,7 +282,7 @@ export class SharePartition {
     this.#nextDueMs = Math.min(this.#nextDueMs, dueMs);
   }
 
-  /** Makes delayed records ready that are due. Where keys are ordered, they are read again for their keys. */
+  /** Makes the delayed records that are due ready. With order by key, they are read again to get their keys. */
   #takeDue(now: Moment): void {
     const window = this.#window;
     const { delays, ordersKeys } = this.settings;

@@ -1,11 +1,12 @@
 /**
  * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932): it stores the states
- * that the leaders of partitions send. It is driven as group/group_shard.ts describes.
+ * that partition leaders send. It is driven as group/group_shard.ts describes.
  *
- * A request changes the state in memory at once, and is answered when the log has that state. After a failed append the
- * log lacks something, so the next request for that state writes a snapshot.
+ * A request changes the state in memory at once, and gets its response when that state is in the log. After a failed
+ * append the log is incomplete, so the next request for that state writes a snapshot.
  *
- * The log is not compacted. Old states get new snapshots, and the driver deletes the records before the oldest one.
+ * The log is not compacted. Old states get new snapshots, and the driver deletes the records before the oldest
+ * snapshot.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -27,7 +28,7 @@ import {
 } from "./state_requests.ts";
 import type { Checkpoint, StateWrite } from "./types.ts";
 
-/** Each field is Kafka's `share.coordinator.` config of the same words. */
+/** Each field matches Kafka's `share.coordinator.` config of the same name. */
 export interface StateConfig {
   readonly updatesPerSnapshot: number;
   readonly writeTimeoutMs: number;
@@ -75,7 +76,7 @@ export class StateShard {
   readonly #states = new Map<string, State>();
   /** The last committed snapshot of each state is at or after this offset. */
   readonly #snapshotOffsets = new Map<string, number>();
-  /** The states of which the log lacks a record. */
+  /** The states for which a record is missing from the log. */
   readonly #incomplete = new Set<string>();
   readonly #inFlight = new InFlightAppends<Append>();
   #snapshotsDueMs = Infinity;
@@ -99,7 +100,7 @@ export class StateShard {
     return this.#states.values();
   }
 
-  /** Takes over a record of the log, which is at or after `offset`; only before "loaded". */
+  /** Replays a record from the log, which is at or after `offset`; only before "loaded". */
   replay(record: StateRecord, offset: number): void {
     this.#apply(record);
     this.#noteSnapshot({ name: nameOf(record.key), record, offset });
@@ -164,7 +165,7 @@ export class StateShard {
     const isIncomplete = this.#incomplete.has(name);
     if (request.type === "initialize") {
       const { stateEpoch, startOffset } = request;
-      // A repeated request for a new partition may come after its first records are finished.
+      // An earlier append has failed, so part of the state that was read is missing from the log.
       if (
         startOffset <= 0 && stateEpoch === state?.stateEpoch && startOffset <= state.startOffset &&
         !isIncomplete
@@ -188,7 +189,9 @@ export class StateShard {
     return this.#recordOf(state, leaderEpoch, { ...state, stateBatches: [], checkpoint: null });
   }
 
-  /** An update, or a snapshot when one is due. Writes may come late, so neither start offset nor count goes back. */
+  /**
+   * An update, or a snapshot when one is due. Writes may arrive late, so the start offset and the count never decrease.
+   */
   #recordOf(state: State, leaderEpoch: number, write: StateWrite): StateRecord {
     const { key, snapshotEpoch } = state;
     const startOffset = Math.max(state.startOffset, write.startOffset);

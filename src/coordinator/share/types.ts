@@ -55,7 +55,7 @@ export interface ShareSettings {
   readonly maxLocks: number;
   readonly mayRenew: boolean;
   readonly hasDeadLetters: boolean;
-  /** The pause after the first delivery, which doubles with each further one; 0 for none. */
+  /** The back-off after the first delivery, doubled after each further delivery; 0 for none. */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
   /** Whether records wait for the due time in their header. */

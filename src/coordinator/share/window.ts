@@ -29,16 +29,16 @@ export interface Run {
   dueMs: number;
   /** Null until the records have been read from the log. */
   unit: Unit | null;
-  /** The hash of its key, for a single record that blocks the others of this key. */
+  /** The key's hash, for a single record that blocks the other records with this key. */
   key: number | null;
-  /** The state that it gets when that is stored, or {@link NO_CHANGE}. */
+  /** The run's state once the pending change is stored, or {@link NO_CHANGE}. */
   next: number;
   /** Whether `next` is in the write that is in flight. */
   isSent: boolean;
   /** For the dead letter: whether a worker rejected it, and the worker's reason. */
   isRejected: boolean;
   reason: string | null;
-  /** Set where only the due times tell which records are unfinished. */
+  /** Set when only the due times show which records are unfinished. */
   checkpoint: Checkpoint | null;
 }
 
@@ -106,7 +106,10 @@ export class Window {
     return partitionPoint(runs.length, (index) => runs[index]!.last < offset);
   }
 
-  /** Splits the run with `offset`, so that one begins there; returns the index of the first run from `offset` on. */
+  /**
+   * Splits the run that contains `offset`, so that a run begins there; returns the index of the first run at or after
+   * `offset`.
+   */
   cut(offset: number): number {
     const index = this.indexAt(offset);
     const run = this.runs[index];
@@ -122,7 +125,7 @@ export class Window {
     return this.runs.slice(from, this.cut(last + 1));
   }
 
-  /** Puts `runs` in the place of a run. */
+  /** Replaces a run with `runs`. */
   replace(run: Run, runs: readonly Run[]): void {
     const index = this.indexAt(run.first);
     if (runs.length === 1) this.runs[index] = runs[0]!;

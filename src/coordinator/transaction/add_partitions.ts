@@ -1,6 +1,6 @@
 /**
- * AddPartitionsToTxn and AddOffsetsToTxn: partitions are in the log of the coordinator before a record of the
- * transaction is in theirs, so that none is forgotten when it ends. The first of them begins the transaction.
+ * AddPartitionsToTxn and AddOffsetsToTxn: a partition is recorded in the coordinator's log before the transaction
+ * writes to it, so that no partition is missed when the transaction ends. The first partition begins the transaction.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -31,8 +31,8 @@ export function checkProducer(current: TransactionState, producer: Producer): nu
 }
 
 /**
- * Checks whether partitions are in the open transaction of a producer (KIP-890): a transaction may only write where
- * it will be ended. Returns an error code for each, in their order.
+ * Checks whether partitions are in the open transaction of a producer (KIP-890): a transaction may write only to
+ * partitions that will get its marker. Returns an error code for each partition, in order.
  */
 export function verifyPartitions(
   current: TransactionState | null,

@@ -6,7 +6,7 @@ import type { Transaction, TransactionShardState } from "./shard_state.ts";
 import { completed, isEnding } from "./transitions.ts";
 import type { MarkersWritten } from "./types.ts";
 
-/** The back-off before a transaction whose record the log has refused is written as complete again. */
+/** The back-off before retrying a transaction's completion record that the log has rejected. */
 const RETRY_MS = 1_000;
 
 /** A state has been committed, or found in the log of the last coordinator. */
@@ -38,7 +38,7 @@ export function stepMarkersWritten(state: TransactionShardState, event: MarkersW
   if (unmarked.size === 0) complete(state, transaction);
 }
 
-/** Retries to complete transactions whose record the log has refused. */
+/** Retries the completion of transactions whose record the log has rejected. */
 export function completeOverdue(state: TransactionShardState): void {
   for (const [transaction, dueMs] of state.incomplete) {
     if (dueMs > state.now.monotonicMs) return;
@@ -51,7 +51,7 @@ function complete(state: TransactionShardState, transaction: Transaction): void 
   const current = transaction.state;
   if (current === null || transaction.isChanging || !isEnding(current)) return;
   state.change(transaction, completed(current, state.now.wallMs), (errorCode) => {
-    // After a timeout the record is still on its way.
+    // After a timeout the record is still in flight.
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) return;
     state.incomplete.set(transaction, state.now.monotonicMs + RETRY_MS);
   });

@@ -1,7 +1,7 @@
 /**
- * EndTxn: the client, or the coordinator in its place, decides how a transaction ends. The decision is answered as soon
- * as it is committed; the partitions get their markers after that. In the second protocol of KIP-890 the response has
- * the epoch of the next transaction.
+ * EndTxn: the client, or the coordinator on its behalf, decides how a transaction ends. The response is sent as soon as
+ * the decision is committed; the partitions get their markers afterwards. In the second protocol of KIP-890 the
+ * response has the epoch of the next transaction.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -10,7 +10,7 @@ import { type OnSettled, settledState, type Transaction, type TransactionShardSt
 import { completed, decided, fenced, hasOwnEpoch, isExhausted } from "./transitions.ts";
 import type { EndTransactionRequest, TransactionState } from "./types.ts";
 
-/** Whether the transaction is to end; else an error code, NONE when it has ended so before. */
+/** "end" if the transaction must end; otherwise an error code, which is NONE if it has already ended the same way. */
 type Verdict = number | "end";
 
 export function stepEndTransaction(state: TransactionShardState, request: EndTransactionRequest): void {
@@ -37,10 +37,12 @@ function judge(current: TransactionState, request: EndTransactionRequest): Verdi
   return isRepeated ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
 }
 
-/** The second protocol: the epoch tells whether the client means this transaction or the last one, once more. */
+/**
+ * The second protocol: the epoch shows whether the request is for this transaction or is a retry for the previous one.
+ */
 function judgeWithEpochs(current: TransactionState, request: EndTransactionRequest): Verdict {
   const { producerId, producerEpoch, isCommit } = request;
-  // The last transaction took the last epoch, and the client has not heard of its new producer id.
+  // The previous transaction used the last epoch, and the client has not received its new producer id.
   const isAfterLastEpoch = current.previousProducerId === producerId && isExhausted(producerEpoch) &&
     current.producerEpoch === 0;
   if (current.producerId !== producerId && !isAfterLastEpoch) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -51,7 +53,8 @@ function judgeWithEpochs(current: TransactionState, request: EndTransactionReque
     return isCommitted(current) === isCommit ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
   }
   if (!isCurrent) return ErrorCode.PRODUCER_FENCED;
-  // The client may not know whether its records began a transaction. To abort none gives it a new epoch, at least.
+  // The client may not know whether its records began a transaction. An abort without a transaction at least gives it a
+  // new epoch.
   return isCommit ? ErrorCode.INVALID_TXN_STATE : "end";
 }
 
@@ -74,8 +77,8 @@ function end(
 }
 
 /**
- * Aborts an open transaction whose client is gone or has been replaced. Returns an error code when that cannot start;
- * `onSettled` gets that of the log.
+ * Aborts an open transaction whose client is gone or has been replaced. Returns an error code when the abort cannot
+ * start; `onSettled` gets the log's error code.
  */
 export function abort(
   state: TransactionShardState,
@@ -92,7 +95,9 @@ export function abort(
   return ErrorCode.NONE;
 }
 
-/** The next producer id when the epochs of this one are used up; -1 when they are not, null when there is none. */
+/**
+ * The next producer id when the current id's epochs are exhausted; -1 when they are not, null when no id is available.
+ */
 function successorId(
   { sources }: TransactionShardState,
   current: TransactionState,

@@ -1,7 +1,7 @@
 /**
  * InitProducerId with a transactional id: aborts its open transaction, and returns a producer id and epoch that fence
  * all earlier producers. KIP-360: a client that continues after an error sends its previous id and epoch, and is
- * accepted if no other has come since.
+ * accepted if no other producer has taken over since.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -25,7 +25,7 @@ export function stepInitProducerId(state: TransactionShardState, request: InitPr
   }
   if (current.status === "Ongoing") {
     const errorCode = abort(state, transaction, current, (errorCode) => {
-      // Another try at once would fail, too.
+      // An immediate retry would fail, too.
       if (errorCode !== ErrorCode.NONE) {
         state.refuseWaiting(transaction, request, appendErrorToResponse(errorCode));
       }
@@ -60,7 +60,7 @@ function isKnown(expected: Producer, current: TransactionState): boolean {
     expected.producerId === current.previousProducerId && isExhausted(expected.producerEpoch);
 }
 
-/** The client's next state, or the error code of why it gets none. */
+/** The client's next state, or an error code. */
 function successor(
   { sources, now }: TransactionShardState,
   current: TransactionState,
@@ -68,7 +68,7 @@ function successor(
 ): TransactionState | number {
   const { producerId, producerEpoch, lastProducerEpoch } = current;
   if (expected !== null && expected.producerEpoch !== producerEpoch) {
-    // The answer to the last such request was lost, so it is given again.
+    // The response to the previous such request was lost, so it is repeated.
     if (expected.producerEpoch !== lastProducerEpoch) return ErrorCode.PRODUCER_FENCED;
     return renewed(current, { producerId, producerEpoch, lastProducerEpoch, timeoutMs }, now.wallMs);
   }

@@ -23,7 +23,7 @@ export interface Transaction {
   readonly id: string;
   /** The committed state; null before the first record of the id is committed. */
   state: TransactionState | null;
-  /** Whether a change of the state is on its way to the log. Only one is at a time. */
+  /** Whether a state change is in flight to the log. Only one change is in flight at a time. */
   isChanging: boolean;
   /** The partitions that may lack the markers of an ending transaction; null at other times. */
   unmarked: PartitionSet | null;
@@ -60,7 +60,7 @@ export class TransactionShardState {
   readonly sources: TransactionSources;
   phase: "loading" | "serving" | "unloaded" = "loading";
   readonly transactions = new Map<string, Transaction>();
-  /** Those with an open transaction, of which one may be past its timeout. */
+  /** The ids with an open transaction; any of these may be past its timeout. */
   readonly ongoing = new Set<Transaction>();
   now: Moment = { monotonicMs: 0, wallMs: 0 };
   /** Transactions that could not be written as complete, and when to try again. */
@@ -69,7 +69,7 @@ export class TransactionShardState {
   nextRemovalMs = Infinity;
   /** By append id, in the order of the log. */
   readonly #inFlight = new Map<number, InFlight>();
-  /** Those with waiting requests, the longest first. */
+  /** The appends that requests wait for, the longest wait first. */
   readonly #awaited = new Set<InFlight>();
   /** All requests that wait for a transaction, the longest first. */
   readonly #waiting = new Map<Waiting, Transaction>();
@@ -126,7 +126,7 @@ export class TransactionShardState {
     this.#markers.push(markers);
   }
 
-  /** The transaction of an id, made when there is none. */
+  /** The transaction of an id, created if missing. */
   open(id: string): Transaction {
     let transaction = this.transactions.get(id);
     if (transaction === undefined) {
@@ -136,7 +136,7 @@ export class TransactionShardState {
     return transaction;
   }
 
-  /** Writes the next state of a transaction, null to remove its id. It is in force once it is committed. */
+  /** Writes the next state of a transaction, or null to remove its id. The change takes effect once it is committed. */
   change(transaction: Transaction, next: TransactionState | null, onSettled: OnSettled): void {
     assert(!transaction.isChanging, "a transaction changes one step at a time");
     transaction.isChanging = true;
@@ -148,7 +148,7 @@ export class TransactionShardState {
     this.#appends.push({ appendId, records: [{ transactionalId: transaction.id, state: next }] });
   }
 
-  /** The same for a request. It is answered with the producer of the next state once that is committed. */
+  /** Like `change`, for a request. Once the next state is committed, the response returns that state's producer. */
   changeFor(
     request: TransactionRequest,
     transaction: Transaction,
@@ -231,7 +231,7 @@ export class TransactionShardState {
     return requests;
   }
 
-  /** Refuses requests that have waited too long, for a transaction or for the log. What is in flight stays so. */
+  /** Rejects requests that have waited too long for a transaction or for the log. Appends in flight stay in flight. */
   giveUp(): void {
     const { monotonicMs } = this.now;
     for (const [waiting, transaction] of this.#waiting) {

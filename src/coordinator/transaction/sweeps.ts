@@ -8,7 +8,7 @@ import { settledState, type TransactionShardState } from "./shard_state.ts";
 const MAX_REMOVED = 1_000;
 const PAUSE_MS = 50;
 
-/** Aborts the transactions that are past the timeout that their clients asked for. */
+/** Aborts the transactions that have exceeded the timeout requested by their clients. */
 export function abortOverdue(state: TransactionShardState): void {
   const { monotonicMs, wallMs } = state.now;
   if (monotonicMs < state.nextAbortMs) return;
@@ -21,7 +21,7 @@ export function abortOverdue(state: TransactionShardState): void {
   }
 }
 
-/** Removes ids that have been silent for `transactional.id.expiration.ms`. */
+/** Removes ids that have been idle for `transactional.id.expiration.ms`. */
 export function removeExpired(state: TransactionShardState): void {
   const { monotonicMs, wallMs } = state.now;
   if (monotonicMs < state.nextRemovalMs) return;

@@ -38,11 +38,11 @@ import type {
   TransactionState,
 } from "./types.ts";
 
-/** A transactional id for people. */
+/** A human-readable summary of a transactional id. */
 export interface TransactionSummary {
   readonly transactionalId: string;
   readonly state: TransactionState;
-  /** The partitions whose end is still to be written, or that the open transaction has so far. */
+  /** The partitions that still need their markers, or the partitions of the open transaction so far. */
   readonly partitions: Iterable<TopicPartitions>;
 }
 
@@ -53,7 +53,7 @@ export class TransactionShard {
     this.#state = new TransactionShardState(config, sources);
   }
 
-  /** Takes over a record of the log; only before "loaded". */
+  /** Replays a record from the log; only before "loaded". */
   replay({ transactionalId, state }: TransactionRecord): void {
     assert(this.#state.phase === "loading", "records are replayed before a shard is loaded");
     this.#state.adopt(this.#state.open(transactionalId), state);
@@ -86,7 +86,7 @@ export class TransactionShard {
     return { transactionalId, state, partitions: (unmarked ?? state.partitions).byTopic() };
   }
 
-  /** All transactional ids. The shard must not be stepped while this is being walked. */
+  /** All transactional ids. The shard must not be stepped during the iteration. */
   *summaries(): Generator<TransactionSummary> {
     for (const id of this.#state.transactions.keys()) {
       const summary = this.find(id);

@@ -1,12 +1,12 @@
 /**
- * The changes of a transactional id's state, each from one state to the next: KIP-98, KIP-360, and KIP-890, by which
- * every transaction has an epoch of its own, so that a late record cannot get into the next one.
+ * The state transitions of a transactional id: KIP-98, KIP-360 and KIP-890. With KIP-890 every transaction has its own
+ * epoch, so that a late record cannot enter the next transaction.
  */
 
 import { PartitionSet, type TopicPartitions } from "./partition_set.ts";
 import type { TransactionState } from "./types.ts";
 
-/** The last epoch that a client gets; one more is left to fence it with. */
+/** The last epoch that a client gets; one more is reserved for fencing the client. */
 const LAST_EPOCH = 32_766;
 /** From this `transaction.version` on each transaction has its own epoch. */
 export const EPOCH_PER_TRANSACTION = 2;
@@ -28,7 +28,7 @@ export function isEnding({ status }: TransactionState): boolean {
   return status === "PrepareCommit" || status === "PrepareAbort";
 }
 
-/** Whether there is a transaction that some of its partitions have not seen the end of. */
+/** Whether there is a transaction whose end has not yet reached all its partitions. */
 export function isOpen(state: TransactionState): boolean {
   return state.status === "Ongoing" || isEnding(state);
 }

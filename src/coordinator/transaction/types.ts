@@ -5,7 +5,7 @@ import type { PartitionSet, TopicPartition, TopicPartitions } from "./partition_
 
 export type { Moment, Token };
 
-/** The configuration of the transaction coordinator; each field is Kafka's key of the same words. */
+/** The configuration of the transaction coordinator; each field matches the Kafka config of the same name. */
 export interface TransactionConfig {
   readonly maxTimeoutMs: number;
   readonly idExpirationMs: number;
@@ -45,17 +45,17 @@ export interface TransactionState {
   readonly producerId: number;
   /** The id before the last change of state; -1 when there was none. */
   readonly previousProducerId: number;
-  /** The id that is to follow when this transaction is complete, as the epochs of this one are used up; or -1. */
+  /** The producer id to use after this transaction completes, because the current id's epochs are exhausted; or -1. */
   readonly nextProducerId: number;
   readonly producerEpoch: number;
-  /** The epoch before this one, by which a client shows that it is no other (KIP-360); -1 after a restart. */
+  /** The previous epoch, with which a client proves that it is the same producer (KIP-360); -1 after a restart. */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSet;
   /** When the transaction began, in milliseconds since 1970; -1 when there was none yet. */
   readonly startMs: number;
   readonly updatedMs: number;
-  /** The `transaction.version` that the client of the last transaction spoke. */
+  /** The `transaction.version` that the client of the last transaction used. */
   readonly transactionVersion: number;
 }
 
@@ -80,7 +80,7 @@ export interface InitProducerIdRequest extends OfTransaction {
 export interface AddPartitionsRequest extends OfTransaction, Producer {
   readonly type: "addPartitions";
   readonly partitions: readonly TopicPartitions[];
-  /** The `transaction.version` that the client speaks. */
+  /** The `transaction.version` that the client uses. */
   readonly transactionVersion: number;
 }
 
@@ -92,7 +92,7 @@ export interface EndTransactionRequest extends OfTransaction, Producer {
 
 export type TransactionRequest = InitProducerIdRequest | AddPartitionsRequest | EndTransactionRequest;
 
-/** The answer to any request: the producer that the client is from now on, -1 and -1 when there is an error. */
+/** The response to any request: the client's producer id and epoch from now on; both are -1 on an error. */
 export interface TransactionResponse extends Producer {
   readonly errorCode: number;
 }

@@ -11,7 +11,7 @@ import { uuidFromBytes } from "./uuid.ts";
 
 const TWO_POW_32 = 4294967296;
 
-/** How many array elements one message may hold in all, whatever the lengths in it say. */
+/** The maximum total of array elements in one message, regardless of the lengths that it declares. */
 export const MAX_ARRAY_ELEMENTS = 1_000_000;
 
 /** The longest string in Kafka, in bytes of UTF-8: its length is an int16 wherever it is not a varint. */
@@ -29,8 +29,8 @@ export function fitsString(text: string): boolean {
 export class ByteReader {
   position: number;
   /**
-   * Whether a string that is longer than {@link MAX_STRING_BYTES} is refused, as Kafka does it everywhere. It is in
-   * requests; what a log holds already has to be read.
+   * Whether to reject a string longer than {@link MAX_STRING_BYTES}, as Kafka does everywhere. True for requests; data
+   * that is already in a log must stay readable.
    */
   refusesLongStrings = false;
   #bytes: Uint8Array;
@@ -107,12 +107,12 @@ export class ByteReader {
     return this.#view.getUint32(this.take(4));
   }
 
-  /** The number nearest to an int64: the same up to 2^53-1, and 2^63 for 2^63-1. */
+  /** The number nearest to an int64: exact up to 2^53-1, and 2^63 for 2^63-1. */
   readInt64(): number {
     const at = this.take(8);
     const high = this.#view.getInt32(at);
     const low = this.#view.getInt32(at + 4);
-    // Most fit 32 bits, and stay integers for the machine too.
+    // Most values fit in 32 bits, and then stay machine integers.
     return high === low >> 31 ? low : high * TWO_POW_32 + (low >>> 0);
   }
 
@@ -132,7 +132,7 @@ export class ByteReader {
 
   /** An unsigned varint of at most 5 bytes (32 bits). */
   readUvarint(): number {
-    // Integer arithmetic where possible: after a length that is a float, every position would be slow.
+    // Uses integer arithmetic where possible: a length held as a float would make every later position slow.
     let value = 0;
     for (let shift = 0; shift < 28; shift += 7) {
       const byte = this.readUint8();
@@ -190,7 +190,7 @@ export class ByteReader {
     return decodeUtf8(this.#bytes, at, at + length);
   }
 
-  /** A string that can be written again: as a key of a record, and in answers of every version. */
+  /** Reads a string that can be written again: as a record key, and in responses of every version. */
   #readLongUtf8(at: number, length: number): string {
     if (length <= MAX_STRING_BYTES) {
       const text = decodeUtf8(this.#bytes, at, at + length);

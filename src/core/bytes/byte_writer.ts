@@ -41,11 +41,11 @@ export class ByteWriter {
   #view: DataView;
   position = 0;
   /**
-   * Whether a string that is too long for brokers is a mistake of the caller, as in the requests of clients: it
-   * throws a `UsageError` then.
+   * Whether a string that is too long for brokers is the caller's mistake, as in client requests. If so, writing it
+   * throws a `UsageError`.
    */
   refusesLongStrings = false;
-  /** Which bytes sources may hold instead of copying them here: none unless set. */
+  /** The kinds of bytes that sources may hold instead of copying them here; none by default. */
   holding: "nothing" | "memory" | "memory, else files" | "memory and files" = "nothing";
   /** The held parts, in order; the caller releases them after writing. */
   held: HeldPart[] = [];
@@ -90,7 +90,7 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // A power of two: a buffer that is kept for another use has as much room as fits the limit for those.
+    // A power of two, so that a buffer kept for reuse has as much room as the size limit for such buffers allows.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;
@@ -98,8 +98,8 @@ export class ByteWriter {
   }
 
   /**
-   * Takes the next `length` bytes and returns where they begin. Growing replaces the buffer and its view, so use
-   * neither of them in the same expression before this has returned.
+   * Reserves the next `length` bytes and returns their start. Growing replaces the buffer and its view, so an
+   * expression must not use either of them before this call has returned.
    */
   #reserve(length: number): number {
     if (this.position + length > this.#bytes.length) this.ensure(length);
@@ -148,7 +148,7 @@ export class ByteWriter {
     this.#view.setUint32(at, value);
   }
 
-  /** Writes the int64 nearest to an integer: 2^63-1 for 2^63, which is what it is read as. */
+  /** Writes the int64 nearest to an integer. 2^63 is written as 2^63-1, which is read back as 2^63. */
   writeInt64(value: number): void {
     if (!Number.isSafeInteger(value)) {
       assert(Number.isInteger(value), () => `an int64 to write must be an integer, got ${value}`);
@@ -331,7 +331,7 @@ export class ByteWriter {
   }
 }
 
-/** The parts one behind the other. */
+/** Concatenates the parts. */
 export function concatenate(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;

@@ -1,4 +1,4 @@
-/** Java's hash codes, and the order in which its HashMap gives what it holds: some of Kafka's answers have that order. */
+/** Java's hash codes and the iteration order of its HashMap: some of Kafka's responses have that order. */
 
 /** String.hashCode. */
 export function javaHash(text: string): number {
@@ -8,8 +8,8 @@ export function javaHash(text: string): number {
 }
 
 /**
- * `items` as a HashMap gives them whose table has at least `leastSlots`, a power of two: by slot, and in one slot as they
- * came.
+ * `items` in the iteration order of a HashMap with at least `leastSlots` slots (a power of two): by slot, then in
+ * insertion order.
  */
 export function inMapOrder<T>(
   items: readonly T[],

@@ -1,15 +1,15 @@
 /**
- * Kafka's int64 with all its digits. Nearly every one of them is small, so it is a plain number where a number holds
- * it exactly and a bigint only beyond. That makes each value have one form, so `===`, `<` and `>` compare any two.
+ * Kafka's int64 at full precision. Nearly all values are small, so a value is a plain number when that is exact, and a
+ * bigint otherwise. Each value therefore has one form, so `===`, `<` and `>` compare any two.
  */
 
-/** A number within 2^53-1, or a bigint for what lies outside. */
+/** A number within 2^53-1, or a bigint outside that range. */
 export type Long = number | bigint;
 
 export const MIN_LONG: Long = -(2n ** 63n);
 export const MAX_LONG: Long = 2n ** 63n - 1n;
 
-/** The one form of an int64. What does not fit 64 bits wraps around, as in Java. */
+/** The canonical form of an int64. A value that does not fit in 64 bits wraps around, as in Java. */
 export function toLong(value: bigint): Long {
   const wrapped = BigInt.asIntN(64, value);
   const number = Number(wrapped);
@@ -17,14 +17,14 @@ export function toLong(value: bigint): Long {
 }
 
 /**
- * The number nearest to an int64. JavaScriptCore never gets code right that subtracts from the result of
- * `Number(...)` of a number: it compiles such code again and again.
+ * The number nearest to an int64. JavaScriptCore endlessly recompiles code that subtracts from the result of
+ * `Number(...)` applied to a number.
  */
 export function toNumber(value: Long): number {
   return typeof value === "number" ? value : Number(value);
 }
 
-/** The int64 nearest to an integer, which may be the 2^63 that 2^63-1 becomes as a number. */
+/** The int64 nearest to an integer. The input may be 2^63, which is 2^63-1 rounded to a number. */
 export function nearestLong(value: number): Long {
   if (Number.isSafeInteger(value)) return value;
   return value >= 2 ** 63 ? MAX_LONG : value < -(2 ** 63) ? MIN_LONG : BigInt(value);
@@ -46,7 +46,7 @@ export function subtractLongs(a: Long, b: Long): Long {
   return toLong(BigInt(a) - BigInt(b));
 }
 
-/** Reads decimal digits with an optional minus; null for anything else, and for what does not fit 64 bits. */
+/** Parses decimal digits with an optional minus; null for anything else, and for values that do not fit in 64 bits. */
 export function parseLong(text: string): Long | null {
   if (!/^-?\d{1,30}$/.test(text)) return null;
   const value = BigInt(text);

@@ -6,7 +6,7 @@ import { isSameList } from "../collections/lists.ts";
 const utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const utf8Encoder = new TextEncoder();
 
-/** The longest text that is looked for among {@link recent}. */
+/** The maximum length of a text that is looked up in {@link recent}. */
 const REMEMBERED_LENGTH = 64;
 const RECENT_COUNT = 256;
 /** The short texts that were decoded last: every request repeats the same names, and creating strings is slow. */
@@ -29,7 +29,7 @@ export function decodeUtf8(bytes: Uint8Array, from: number, to: number): string 
   return recent[place] = text;
 }
 
-/** Whether bytes, all of them ASCII, are those of `text`. */
+/** Whether the bytes, which are all ASCII, spell `text`. */
 function isAscii(text: string, bytes: Uint8Array, from: number, to: number): boolean {
   if (text.length !== to - from) return false;
   for (let index = 0; index < text.length; index++) {
@@ -38,7 +38,7 @@ function isAscii(text: string, bytes: Uint8Array, from: number, to: number): boo
   return true;
 }
 
-/** The text of bytes that are UTF-8, and null otherwise. */
+/** Decodes UTF-8 bytes; null when they are invalid. */
 export function textOf(bytes: Uint8Array): string | null {
   const text = decodeUtf8(bytes, 0, bytes.length);
   if (!text.includes("\uFFFD")) return text;

@@ -20,7 +20,7 @@ const recentBytes = new Uint8Array(RECENT_COUNT * 16);
 
 /** Reads 16 bytes at `at` as an id. */
 export function uuidFromBytes(bytes: Uint8Array, at = 0): Uuid {
-  // Ids are random: any of their bytes spreads them.
+  // Ids are random, so any byte works as a hash.
   const place = bytes[at + 15] ?? 0;
   let index = 0;
   while (index < 16 && recentBytes[place * 16 + index] === (bytes[at + index] ?? 0)) index++;
@@ -86,12 +86,12 @@ export function uuidFromRandom(randomBytes: (length: number) => Uint8Array): Uui
   }
 }
 
-/** Parses the text form; throws {@link DecodeError} when it is not one. */
+/** Parses the text form; throws {@link DecodeError} when it is invalid. */
 export function parseUuid(text: string): Uuid {
   if (!/^[A-Za-z0-9_-]{22}$/.test(text)) {
     throw new DecodeError(`invalid uuid "${text}": expected 22 characters of base64url`);
   }
-  // The last character has four bits too many: other texts of the same id must not count as another id.
+  // The last character has four unused bits: another spelling of the same id must not count as a different id.
   const bytes = new Uint8Array(16);
   writeUuid(text, bytes);
   return uuidFromBytes(bytes);

@@ -11,7 +11,7 @@ const MAX_WITH_DUPLICATES = 32;
 
 /**
  * Removes duplicates from a long list of requested items, so that a response cannot grow beyond the existing data.
- * Kafka answers each repetition, and so does a short list. Items with the same key are equal.
+ * Kafka responds to each duplicate, so a short list keeps its duplicates. Items with the same key are equal.
  */
 export function eachOnce<T>(asked: readonly T[], keyOf: (one: T) => unknown = (one) => one): T[] {
   if (asked.length <= MAX_WITH_DUPLICATES) return [...asked];
@@ -33,7 +33,7 @@ export function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, one) => total + one, 0);
 }
 
-/** Adds one to the list of a key; the first one begins it. */
+/** Adds an item to the list of a key, and creates the list if it is missing. */
 export function addTo<K, T>(lists: Map<K, T[]>, key: K, one: T): void {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [one]);

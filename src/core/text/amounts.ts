@@ -1,4 +1,4 @@
-/** Amounts as people read them. */
+/** Formats amounts for people. */
 
 /** A count with commas, such as 1,234,567. */
 export function withCommas(count: number): string {

@@ -7,8 +7,8 @@ import { type Long, parseLong } from "../bytes/long.ts";
 import { decodeUtf8 } from "../bytes/utf8.ts";
 
 /**
- * Matches every number that JavaScript would write in another way: with an exponent, with trailing zeros or many
- * leading ones after the point, with more than 15 digits, or a negative zero.
+ * Matches every number that JavaScript would format differently: with an exponent, with trailing zeros or many leading
+ * zeros after the point, with more than 15 digits, or a negative zero.
  */
 const MAY_LOSE_PRECISION = /\d(?:[eE]|\.(?:\d*0(?!\d)|0{6})|[\d.]{15})|-0(?![\d.])/;
 
@@ -17,7 +17,7 @@ const { rawJSON } = JSON as { readonly rawJSON?: (text: string) => unknown };
 
 /** A number that JavaScript would write in another way. */
 export class WrittenNumber {
-  /** As it stands in the JSON text that it comes from. */
+  /** The number exactly as written in its JSON source. */
   readonly text: string;
 
   constructor(text: string) {
@@ -61,10 +61,10 @@ export function isFields(value: unknown): value is Readonly<Record<string, unkno
     !(value instanceof WrittenNumber);
 }
 
-/** The int64 that a value of JSON is; null for anything else. */
+/** Converts a JSON value to an int64; null if it is not one. */
 export function longOf(value: unknown): Long | null {
   if (Number.isSafeInteger(value)) return value as number;
-  // Beyond 2^53-1 a plain number is one that JavaScript writes with the same digits.
+  // Beyond 2^53-1, a value is a plain number only if JavaScript formats it with the same digits.
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
   const number = Number(value.text);
@@ -78,22 +78,22 @@ export function longOf(value: unknown): Long | null {
 export const MAX_NESTING = 512;
 
 /**
- * Parses JSON; a number that JavaScript would write in another way becomes a {@link WrittenNumber}. Throws
- * `SyntaxError`, also for what is nested deeper than {@link MAX_NESTING}.
+ * Parses JSON; a number that JavaScript would format differently becomes a {@link WrittenNumber}. Throws `SyntaxError`,
+ * also for nesting deeper than {@link MAX_NESTING}.
  */
 export function parseExact(text: string): unknown {
   checkNesting(text);
   return parseDigits(text);
 }
 
-/** Throws `SyntaxError` for what is nested deeper than {@link MAX_NESTING}. */
+/** Throws `SyntaxError` for nesting deeper than {@link MAX_NESTING}. */
 export function checkNesting(text: string): void {
   if (text.length > MAX_NESTING && isTooDeep(text)) {
     throw new SyntaxError(`it is nested deeper than ${MAX_NESTING} levels`);
   }
 }
 
-/** The same as {@link parseExact} for what is known not to be nested too deep. */
+/** Like {@link parseExact}, for text whose nesting is known to be within the limit. */
 export function parseDigits(text: string): unknown {
   const value: unknown = JSON.parse(text);
   return MAY_LOSE_PRECISION.test(text) ? new Parser(text).value() : value;
@@ -124,7 +124,7 @@ class Parser {
     return typeof value === "number" && String(value) !== word ? new WrittenNumber(word) : value;
   }
 
-  /** The character that the next value, name or end begins with: in JSON, commas and colons say nothing more. */
+  /** The first character of the next value, name or closing bracket. Commas and colons add no information in JSON. */
   #next(): string {
     for (;; this.#at++) {
       const character = this.#text[this.#at]!;
@@ -163,8 +163,8 @@ export function setField(target: object, name: string, value: unknown): void {
 }
 
 /**
- * What `JSON.stringify(value, null, indent)` gives for plain data, in which numbers may also be a {@link WrittenNumber}
- * or a bigint.
+ * Like `JSON.stringify(value, null, indent)` for plain data, but numbers may also be a {@link WrittenNumber} or a
+ * bigint.
  */
 export function printExact(value: unknown, indent = 0): string {
   try {
@@ -174,7 +174,7 @@ export function printExact(value: unknown, indent = 0): string {
   }
 }
 
-/** `margin` is what stands before each line. */
+/** `margin` is the prefix of each line. */
 function printed(value: unknown, layout: { readonly margin: string; readonly indent: string }): string {
   if (typeof value === "bigint") return String(value);
   if (value instanceof WrittenNumber || value instanceof WrittenJson) return value.text;
@@ -210,7 +210,7 @@ function isTooDeep(text: string): boolean {
   return false;
 }
 
-/** Where the quote is that ends a string; the length of the text when there is none. */
+/** The position of a string's closing quote; the length of the text if it is missing. */
 export function endOfString(text: string, from: number): number {
   for (let at = from;; at++) {
     at = text.indexOf('"', at);

@@ -1,8 +1,8 @@
 /** Reads IP addresses as text. */
 
 /**
- * The 4 or 16 bytes of an address; null when the text is none. IPv4 addresses that are written as IPv6 ones
- * (`::ffff:10.0.0.1`), as sockets for both kinds tell them, give 4 bytes unless `keepsMapped`.
+ * The 4 or 16 bytes of an address; null when the text is invalid. IPv4-mapped IPv6 addresses (`::ffff:10.0.0.1`), as
+ * dual-stack sockets report them, give 4 bytes unless `keepsMapped`.
  */
 export function parseIp(text: string, options: { readonly keepsMapped?: boolean } = {}): Uint8Array | null {
   if (!text.includes(":")) return parseIpv4(text);

@@ -24,7 +24,7 @@ function* valueIn(text: string, level: number): Generator<void, unknown> {
   let pieces = 0;
   let isBlank = false;
   for (const piece of piecesOf(text.slice(ends.from, ends.to))) {
-    // Only between the brackets of an empty one there is nothing.
+    // Only an empty array or object may have nothing between its brackets.
     isBlank ||= /^[ \t\n\r]*$/.test(piece);
     if (++pieces > 1 && isBlank) throw new SyntaxError("missing value next to a comma");
     if (isBlank) continue;
@@ -52,12 +52,12 @@ function* addFields(target: object, piece: string, level: number): Generator<voi
   setField(target, name, yield* valueIn(piece.slice(colon + 1), level));
 }
 
-/** Whether a piece is one large item: small ones together are never as long. */
+/** Whether a piece is a single large item: a piece of small items is never this long. */
 function isSingle(piece: string): boolean {
   return piece.length > 2 * STEP_CHARACTERS;
 }
 
-/** What the outermost brackets are, and where the text between them is; null when there are none. */
+/** The kind of the outermost brackets and the range of the text between them; null when there are none. */
 function bracketsOf(
   text: string,
 ): { readonly isList: boolean; readonly from: number; readonly to: number } | null {
@@ -77,7 +77,7 @@ function isSpace(code: number): boolean {
 
 /** Splits the text between brackets at commas: small items together, and each large one separately. */
 function* piecesOf(text: string): Generator<string> {
-  /** Where the next piece begins, and where the item does that is being passed over. */
+  /** The start of the next piece, and the start of the item that is being scanned. */
   let start = 0;
   let item = 0;
   let depth = 0;
@@ -99,6 +99,6 @@ function* piecesOf(text: string): Generator<string> {
     yield text.slice(start, at);
     start = item;
   }
-  // A string that does not end swallows the rest.
+  // An unterminated string consumes the rest of the text.
   if (start <= text.length) throw new SyntaxError("unterminated string");
 }

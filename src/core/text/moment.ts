@@ -1,4 +1,4 @@
-/** Moments as people write them. */
+/** Dates and times as people write them. */
 
 const FORM =
   /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?\s?(Z|[+-]\d{2}(?::?\d{2})?)?)?$/i;
@@ -8,9 +8,9 @@ export const MOMENT_PATTERN =
   "\\d{4}-\\d{2}-\\d{2}([Tt ]\\d{2}:\\d{2}(:\\d{2}([.,]\\d{1,9})?)?\\s?([Zz]|[+\\-]\\d{2}(:?\\d{2})?)?)?";
 
 /**
- * The milliseconds since 1970 of a day or time such as `2026-01-31`, `2026-01-31 12:00` or `2026-01-31T12:00:00+01:00`;
- * null for everything else, also for days and hours that do not exist. A day begins at midnight; what names no zone is
- * in UTC, as in Kafka's tools.
+ * Parses a day or time such as `2026-01-31`, `2026-01-31 12:00` or `2026-01-31T12:00:00+01:00` into milliseconds since
+ * 1970; null for everything else, including days and hours that do not exist. A day begins at midnight; a time without
+ * a zone is in UTC, as in Kafka's tools.
  */
 export function parseMoment(text: string): number | null {
   const parts = FORM.exec(text);

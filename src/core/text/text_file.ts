@@ -1,6 +1,6 @@
 /**
- * The text of a file that people or their programs have saved: Windows writes byte-order marks and UTF-16, and older
- * editors write one byte for each letter.
+ * Decodes text files that people or their programs have saved: Windows writes byte-order marks and UTF-16, and older
+ * editors write one byte per character.
  */
 
 import { messageOf, UsageError } from "../errors.ts";
@@ -19,26 +19,31 @@ export function textOfFile(bytes: Uint8Array): string | null {
   return lowByte === null ? textOf(bytes) : utf16(bytes, lowByte);
 }
 
-/** The same for a file that cannot be anything else: throws {@link UsageError} with its name when it is neither. */
+/** Like `textOfFile`, but throws {@link UsageError} with the file's name when it is neither UTF-8 nor UTF-16. */
 export function savedText(name: string, bytes: Uint8Array): string {
   const text = textOfFile(bytes);
   if (text === null) throw new UsageError(`${name} is neither UTF-8 nor UTF-16; save it as UTF-8`);
   return text;
 }
 
-/** The same for files whose other encoding is only in comments, or is the one that Java expects: one byte a letter. */
+/**
+ * Like `textOfFile`, but falls back to one byte per character: for files where that encoding occurs only in comments,
+ * or where Java expects it.
+ */
 export function anyText(bytes: Uint8Array): string {
   return textOfFile(bytes) ?? latin1Of(bytes);
 }
 
-/** Why a line is not JSON: what the parser says, or that it holds all lines of a file that old programs have saved. */
+/** Why a line is not JSON: the parser's message, or that it contains all lines of a file saved by an old program. */
 export function notJson(line: string, error: unknown): string {
   return /\}\s*\r\s*\{/.test(line)
     ? "this file has CR line endings; save it with LF or CRLF"
     : `it is not JSON: ${messageOf(error)}`;
 }
 
-/** Where the low byte of each pair is when every other byte of the beginning is zero: 0 or 1; null for no UTF-16. */
+/**
+ * The position (0 or 1) of the low byte in each pair, if every second byte at the start is zero; null if not UTF-16.
+ */
 function lowByteOfPairs(bytes: Uint8Array): 0 | 1 | null {
   const sample = bytes.subarray(0, Math.min(SAMPLE_BYTES, bytes.length & ~1));
   if (sample.length < 4) return null;
@@ -49,7 +54,7 @@ function lowByteOfPairs(bytes: Uint8Array): 0 | 1 | null {
   return zeros[1] === 0 && zeros[0]! > most ? 1 : null;
 }
 
-/** UTF-16 whose low bytes are the first (0, little-endian) or the second ones; null when a byte is missing. */
+/** Decodes UTF-16 with the low byte first (0, little-endian) or second; null when a byte is missing. */
 function utf16(bytes: Uint8Array, lowByte: 0 | 1): string | null {
   if (bytes.length % 2 === 1) return null;
   const ordered = bytes.slice();
@@ -62,7 +67,7 @@ function utf16(bytes: Uint8Array, lowByte: 0 | 1): string | null {
   return new TextDecoder("utf-16le").decode(ordered);
 }
 
-/** One letter a byte, as Java reads .properties files (ISO 8859-1). */
+/** One character per byte, as Java reads .properties files (ISO 8859-1). */
 export function latin1Of(bytes: Uint8Array): string {
   let text = "";
   for (const byte of bytes) text += String.fromCharCode(byte);

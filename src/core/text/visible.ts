@@ -17,7 +17,7 @@ export function visible(text: string): string {
   return text.replace(CONTROLS, escaped);
 }
 
-/** Whole lines of output: what ends them and stands between their columns stays. */
+/** For whole lines of output: line endings and column separators are kept. */
 export function visibleLines(text: string): string {
   return text.replace(CONTROLS, (one) => one === "\n" || one === "\t" ? one : escaped(one));
 }

@@ -1,16 +1,16 @@
 /**
- * A limit on bytes a second: a token bucket with the configured rate and a capacity of one second. One transfer may
- * overdraw it, which later ones pay back; otherwise a batch larger than the bucket could never pass.
+ * A limit in bytes per second: a token bucket with the configured rate and a capacity of one second. A transfer may
+ * overdraw the bucket, and later transfers repay the debt; otherwise a batch larger than the bucket could never pass.
  */
 
-/** Rates from here on are no limit, such as the largest long. */
+/** Rates of this value or more, such as the largest long, mean no limit. */
 const UNLIMITED = Number.MAX_SAFE_INTEGER;
 const BURST_S = 1;
 
 export class ByteQuota {
   /** How often a transfer was throttled. */
   heldBack = 0;
-  /** Everything that counted while there was a limit, in bytes. */
+  /** The total bytes recorded while a limit was set. */
   countedBytes = 0;
   readonly #clock: { monotonicMs(): number };
   readonly #rate: () => number;

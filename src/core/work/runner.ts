@@ -7,9 +7,9 @@ import type { Turns } from "./turns.ts";
 
 /** How long work may take in a turn of the event loop, in milliseconds. */
 const TURN_MS = 4;
-/** How long work may take that begins when other work has used up the turn, in milliseconds. */
+/** The time limit in milliseconds for work that begins after other work has used up the turn. */
 const LATE_TURN_MS = 0.5;
-/** How long background work may take in a turn, in milliseconds: a request waits for one at most. */
+/** The time limit in milliseconds for background work in one turn. A request waits for at most one such turn. */
 const BACKGROUND_TURN_MS = 0.25;
 /** How long background work pauses after a turn while there are clients, in milliseconds. */
 const PAUSE_MS = 1;
@@ -33,24 +33,24 @@ export interface Loop {
 }
 
 /**
- * What work in the background has to know of the clients, which it must not delay. Short turns would be enough if the
- * process had a core for itself. Where it shares one, the system makes a process that never sleeps wait for many
- * milliseconds at a time, and its clients with it. So the work pauses after each turn while there are clients.
+ * The information about clients that background work needs, so as not to delay them. Short turns would be enough if the
+ * process had its own core. On a shared core, the operating system makes a process that never sleeps wait for many
+ * milliseconds at a time, and its clients wait too. So the work pauses after each turn while there are clients.
  *
  * Measured on two busy cores: without pauses the work did 300 MiB/s, and the p99 of produce requests rose from 1-5 ms
- * to 8-60 ms. With them it did 60 MiB/s, and the p99 rose from 1-4 ms to 3-6 ms.
+ * to 8-60 ms. With pauses it did 60 MiB/s, and the p99 rose from 1-4 ms to 3-6 ms.
  */
 interface Background {
-  /** Counts what clients do. */
+  /** Counts client operations. */
   readonly activity: { readonly operations: number };
   readonly timers: { sleep(delayMs: number): Promise<void> };
   /** True for work that falls behind and must not pause. */
   readonly isUrgent?: boolean;
-  /** For work that is soon followed by more of its kind, which has to know who came in between. */
+  /** For work that is soon followed by similar work, which must know whether clients were active in between. */
   readonly clients?: RecentClients;
 }
 
-/** Tells whether there are clients, by what they do. */
+/** Detects clients by their activity. */
 export class RecentClients {
   readonly #activity: Background["activity"];
   #seenOperations: number;
@@ -61,7 +61,7 @@ export class RecentClients {
     this.#seenOperations = activity.operations;
   }
 
-  /** Whether any did something since this was last asked, or shortly before that. */
+  /** Whether any client was active since the last call, or shortly before it. */
   areActive(nowMs: number): boolean {
     const { operations } = this.#activity;
     if (operations !== this.#seenOperations) {
@@ -72,12 +72,12 @@ export class RecentClients {
   }
 }
 
-/** Thrown once at a `yield` of work that is to be given up; the steps by which it cleans up are run to their end. */
+/** Thrown once at a `yield` of cancelled work; its cleanup steps still run to completion. */
 export class Stopped extends Error {
   override readonly name = "Stopped";
 }
 
-/** Whose turns these are, and what metrics call them. */
+/** The work that the turns belong to, and its name in metrics. */
 export interface Work {
   readonly loop: Loop;
   readonly what: string;
@@ -85,7 +85,7 @@ export interface Work {
   readonly background?: Background;
   /** True for work that takes so long anyway that its request can wait for many short turns. */
   readonly hasShortTurns?: boolean;
-  /** True once the work is to be given up; asked whenever others may have had their turn. */
+  /** True once the work is cancelled; checked whenever other work may have run. */
   readonly isStopped?: () => boolean;
   /** Called when the work takes more than one turn. It returns a function that is called after the last step. */
   readonly hold?: () => (() => void) | undefined;
@@ -94,14 +94,14 @@ export interface Work {
 /** The result of the steps: at once when they take little time; otherwise a promise, and other work runs in between. */
 export function runSteps<R>(steps: Steps<R>, work: Work): R | Promise<R> {
   const first = steps.next();
-  // Most work is done by now, and costs less than a look at the clock.
+  // Most work is done by now, and costs less than reading the clock.
   if (first.done === true) return first.value;
   const run = new Run(steps, work);
   const step = first.value instanceof Promise ? first : run.takeTurn(steps.next());
   return step.done === true ? step.value : run.goOn(step, work.hold?.());
 }
 
-/** Does `task` in this turn, and notes how long others had to wait for it. */
+/** Runs `task` in this turn, and records how long it blocked other work. */
 export function inOneTurn<T>({ clock, timers }: Loop, what: string, task: () => T): T {
   const startMs = clock.monotonicMs();
   try {
@@ -119,7 +119,7 @@ class Run<R> {
   readonly #work: Work;
   readonly #loop: Loop;
   readonly #isShort: boolean;
-  /** When the work must let others have their turn. */
+  /** The time at which the work must yield to other work. */
   #untilMs: number;
   /** When this turn began. */
   #startMs: number;
@@ -147,10 +147,7 @@ class Run<R> {
       : background.clients ?? new RecentClients(background.activity);
   }
 
-  /**
-   * Takes steps from `first` on. Returns the step that ended the turn: the last one of the work, or one at which it
-   * waits.
-   */
+  /** Runs steps from `first` on. Returns the step that ended the turn: the work's last step, or a step that waits. */
   takeTurn(first: Step<R>): Step<R> {
     let step = first;
     while (step.done !== true && !(step.value instanceof Promise) && !this.#isOver()) {
@@ -172,7 +169,7 @@ class Run<R> {
     return step.value;
   }
 
-  /** The step behind one that waits for `awaited`, or at which others have their turn. */
+  /** The next step, after waiting for `awaited` or letting other work run. */
   async #next(awaited: Promise<unknown> | void): Promise<Step<R>> {
     const { clock } = this.#loop;
     const fromMs = clock.monotonicMs();
@@ -188,7 +185,7 @@ class Run<R> {
     }
     // Other work may or may not have run during the wait, so its time does not count for this work.
     this.#startMs = this.#lookedMs = clock.monotonicMs();
-    // Many requests may have waited for the same, and must not all take a turn's time now.
+    // Many requests may have waited for the same promise, and must not each take a full turn now.
     if (awaited instanceof Promise && this.#isShort) {
       this.#untilMs += this.#startMs - fromMs;
     }

@@ -1,18 +1,18 @@
 /**
- * One run of a task for many callers. A run serves every call made before it began; a call made during a run may be
- * about something that the run has passed already, so it waits for the next one.
+ * One run of a task for many callers. A run serves every call made before it began. A call made during a run may
+ * concern something that the run has already passed, so it waits for the next run.
  */
 export class SharedRuns {
   readonly #task: () => Promise<void>;
   #isRunning = false;
-  /** The run that begins when the current one ends, for all who wait for it. */
+  /** The next run, shared by all waiting callers; it begins when the current run ends. */
   #next: PromiseWithResolvers<void> | null = null;
 
   constructor(task: () => Promise<void>) {
     this.#task = task;
   }
 
-  /** Resolves or rejects as the first run does that begins now or later. */
+  /** Resolves or rejects with the first run that begins now or later. */
   run(): Promise<void> {
     if (!this.#isRunning) return this.#begin();
     this.#next ??= Promise.withResolvers();

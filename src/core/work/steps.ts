@@ -11,7 +11,9 @@ export type PlainSteps<R> = Generator<void, R, unknown>;
 
 /** Up to this many promises are waited for together. */
 const MOST_TOGETHER = 32;
-/** More items are processed in groups of this size: each takes memory, and others use the same disk. */
+/**
+ * Longer lists are processed in groups of this size, because each item takes memory and other work uses the same disk.
+ */
 const GROUP = 8;
 
 /** Whether something is work that is still to be done. */
@@ -26,7 +28,7 @@ export function* outcomeOf<R>(work: R | Promise<R> | Steps<R | Promise<R>>): Ste
 }
 
 /**
- * What `next` makes of the result of work. Where the work was done at once, no steps are made: they would cost more
+ * Applies `next` to the result of the work. If the work finished at once, no steps are created: they would cost more
  * than a small request.
  */
 export function andThen<R, T>(work: R | Steps<R>, next: (result: R) => T): T | Steps<T> {
@@ -44,14 +46,14 @@ export function finish<R>(steps: PlainSteps<R>): R {
   return step.value;
 }
 
-/** Waits for a promise; throws what it rejects with. */
+/** Waits for a promise; throws if it rejects. */
 export function* waitFor<T>(promise: Promise<T>): Steps<T> {
   let settled: readonly [T];
   yield promise.then((value) => void (settled = [value]));
   return settled![0];
 }
 
-/** `items.map(make)`. What `make` looks at may change from one item to the next. */
+/** `items.map(make)`. The state that `make` reads may change between two items. */
 export function* mapSteps<T, R>(
   items: readonly T[],
   make: (item: T, index: number) => R,
@@ -73,7 +75,7 @@ export function* begin<T, R>(
   for (const item of items) {
     if (items.length > 1) yield;
     const task = make(item);
-    // The caller that waits for all of them gets the error; until then it is not unhandled.
+    // The caller gets the error when it waits for all tasks; until then the rejection must not count as unhandled.
     task.catch(() => {});
     tasks.push(task);
   }
@@ -81,8 +83,8 @@ export function* begin<T, R>(
 }
 
 /**
- * `Promise.all(items.map(make))`, with a step between two items. Of many items only some are waited for at a time, to
- * bound their memory. Where `make` returns plain values, nothing waits.
+ * `Promise.all(items.map(make))`, with a step between two items. A long list is awaited in groups, to bound memory. If
+ * `make` returns plain values, nothing waits.
  */
 export function* mapInGroups<T, R>(items: readonly T[], make: (item: T) => R | Promise<R>): Steps<R[]> {
   const size = items.length <= MOST_TOGETHER ? MOST_TOGETHER : GROUP;
@@ -94,7 +96,7 @@ export function* mapInGroups<T, R>(items: readonly T[], make: (item: T) => R | P
     const one = make(item);
     group.push(one);
     if (!(one instanceof Promise)) continue;
-    // The caller gets the error; until then it is not unhandled.
+    // The caller gets the error; until then the rejection must not count as unhandled.
     one.catch(() => {});
     if (++waiting < size) continue;
     for (const value of yield* waitFor(Promise.all(group))) made.push(value);

@@ -1,6 +1,6 @@
 /**
- * Lets a few begin in each turn of the event loop, in the order in which they came. When thousands come at once, as
- * after a restart of a node or of a network, all others wait for a few of them and not for all.
+ * Lets a few callers start in each turn of the event loop, in arrival order. When thousands arrive at once, as after a
+ * restart of a node or a network, other work waits for only a few of them.
  */
 
 import { Deque } from "../collections/deque.ts";

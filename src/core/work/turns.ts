@@ -3,11 +3,11 @@
  * for the longest turn.
  */
 
-/** Only turns of at least this length are recorded by what took them, in milliseconds. */
+/** Only turns of at least this many milliseconds are recorded under the name of their work. */
 export const LONG_TURN_MS = 5;
 /** Shorter work does not count for {@link Turns.spentMs}, in milliseconds. */
 const MIN_RECORDED_MS = 0.25;
-/** How long a turn is remembered at least, in milliseconds; twice as long at most. */
+/** The minimum time that a turn is remembered, in milliseconds; the maximum is twice as long. */
 const PERIOD_MS = 5 * 60_000;
 /** How many long turns are kept until {@link Turns.explain} needs them. */
 const MAX_RECENT = 128;
@@ -33,7 +33,7 @@ export class Turns {
   readonly #nextTurn: ((task: () => void) => void) | null;
   #spentMs = 0;
 
-  /** `nextTurn` calls a task when this turn of the loop is over; without it turns are not told apart. */
+  /** `nextTurn` calls a task when this turn of the loop is over; without it, turns are not distinguished. */
   constructor(nextTurn: ((task: () => void) => void) | null = null) {
     this.#nextTurn = nextTurn;
   }
@@ -43,7 +43,7 @@ export class Turns {
     return this.#spentMs;
   }
 
-  /** Notes that `what` kept the loop for `tookMs`, until `nowMs` on the monotonic clock. */
+  /** Records that `what` blocked the event loop for `tookMs`, until `nowMs` on the monotonic clock. */
   note(what: string, tookMs: number, nowMs: number): void {
     if (tookMs >= MIN_RECORDED_MS) this.#spend(tookMs);
     if (tookMs < LONG_TURN_MS) return;
@@ -69,7 +69,7 @@ export class Turns {
     this.#recent = [];
   }
 
-  /** The longest turn for each thing in the last five to ten minutes, in milliseconds. */
+  /** The longest turn for each kind of work in the last five to ten minutes, in milliseconds. */
   longest(nowMs: number): ReadonlyMap<string, number> {
     this.#forgetOld(nowMs);
     const longest = new Map(this.#before);

@@ -13,7 +13,7 @@ const types: Readonly<Record<string, string>> = {
   svg: "image/svg+xml",
 };
 
-/** Nothing but what this server sends: no other host, nothing inline, no frame around it. */
+/** Allows only content from this server: no other host, nothing inline, no embedding in a frame. */
 const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",

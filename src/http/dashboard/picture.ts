@@ -9,7 +9,7 @@ import type { RemoteStorageState } from "../../client/admin/cluster.ts";
 import type { QuorumDescription } from "../../client/admin/quorum.ts";
 import type { LiveSnapshot } from "../live/live.ts";
 
-/** A broker by the newest metadata. */
+/** A broker according to the newest metadata. */
 export interface BrokerLayout {
   readonly id: number;
   readonly rack: string | null;
@@ -125,9 +125,9 @@ export type LocalPicture = Pick<
 export interface Pulse {
   /** In Unix milliseconds. */
   readonly atMs: number;
-  /** Of the layout that the offsets are in the order of. */
+  /** The version of the layout that defines the order of the offsets. */
   readonly version: number;
-  /** Up to where the node that serves the page has applied the metadata log; -1 for `sluice dashboard`. */
+  /** The offset up to which the node that serves the page has applied the metadata log; -1 for `sluice dashboard`. */
   readonly metadataOffset: number;
   /** By topic; null before the leaders have answered. */
   readonly offsets: readonly TopicOffsets[] | null;
@@ -142,7 +142,7 @@ export interface Pulse {
   /** Null when it has not changed since the last pulse. */
   readonly storage: StoragePicture | null;
   readonly local: LocalPicture | null;
-  /** Those that are open for more than two seconds, the oldest first; null when that has not changed. */
+  /** The transactions that have been open for more than two seconds, oldest first; null when unchanged. */
   readonly transactions: readonly TransactionPicture[] | null;
 }
 

@@ -27,7 +27,9 @@ type Sink = ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>;
 interface Watcher {
   readonly sender: Sender;
   readonly sink: Sink;
-  /** Identifies the layout that it has; empty when it needs everything, because it is new or missed an event. */
+  /**
+   * Identifies the page's current layout; empty when the page needs everything, because it is new or missed an event.
+   */
   layoutKey: string;
 }
 
@@ -40,7 +42,7 @@ export class Watch {
     this.#context = context;
   }
 
-  /** The events from now on; null when too many watch already. */
+  /** The events from now on; null when too many pages are open already. */
   open(sender: Sender = anybody): ReadableStream<Uint8Array<ArrayBuffer>> | null {
     if (this.#watchers.size >= MAX_WATCHERS || this.#context.stopping?.aborted === true) return null;
     let watcher: Watcher;

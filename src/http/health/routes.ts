@@ -1,4 +1,4 @@
-/** /health, /health/live and /health/ready: for people, and for the probes of Kubernetes as they are. */
+/** /health, /health/live and /health/ready: for people, and directly usable as Kubernetes probes. */
 
 import type { App } from "../app.ts";
 import type { HttpContext } from "../context.ts";

@@ -52,11 +52,11 @@ export interface LiveTopic extends TrafficRates {
   readonly partitions: readonly LivePartition[];
 }
 
-/** How far a group is in one partition. */
+/** A group's progress in one partition. */
 interface LiveGroupPartition extends Omit<GroupPartitionSample, "lag" | "lagSeconds"> {
   /** In records; null when the partition is not led here. */
   readonly lag: number | null;
-  /** How long ago the first record that is not consumed came, in seconds; null when not known. */
+  /** The age in seconds of the first unconsumed record; null when unknown. */
   readonly lagSeconds: number | null;
 }
 
@@ -98,7 +98,7 @@ export interface LiveProcess extends Pick<ProcessSample, "residentBytes" | "heap
 export interface LiveSnapshot {
   /** In Unix milliseconds. */
   readonly atMs: number;
-  /** How long the rates were measured, in milliseconds; 0 on the first look, when all rates are 0. */
+  /** The measurement period of the rates, in milliseconds; 0 in the first snapshot, where all rates are 0. */
   readonly windowMs: number;
   readonly nodeId: number;
   readonly clusterId: string;

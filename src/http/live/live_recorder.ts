@@ -184,7 +184,7 @@ function countedOf({ bytesIn, bytesOut, recordsIn, recordsOut }: Counted): Count
 const ZERO_COUNTS: Counted = { bytesIn: 0, bytesOut: 0, recordsIn: 0, recordsOut: 0 };
 const NO_PERCENTILES: LatencyPercentiles = { p50Ms: null, p95Ms: null, p99Ms: null };
 
-/** The changes a second between two samples. */
+/** The changes per second between two samples. */
 class Rates {
   readonly #now: CounterSample;
   readonly #before: CounterSample | null;
@@ -226,7 +226,7 @@ class Rates {
     return percentilesOf(counts, now.boundsMs);
   }
 
-  /** A partition that was not here at the first sample has counted all of it since. */
+  /** For a partition that was missing from the first sample, the whole count is new. */
   #rates(now: Counted, before: Counted | undefined): TrafficRates {
     const perSecond = (kind: keyof Counted) => this.#perSecond(now[kind] - (before?.[kind] ?? 0));
     return {
@@ -275,7 +275,7 @@ function livePartition(one: PartitionSample, rates: Rates): LivePartition {
   };
 }
 
-/** The topics of `partitions`, which are shown as `shown` has them, in the same order. */
+/** The topics of `partitions`; `shown` has their displayed form, in the same order. */
 function topicsOf(partitions: readonly PartitionSample[], shown: readonly LivePartition[]): LiveTopic[] {
   return [...Map.groupBy(shown, (_, index) => partitions[index]!.topic)].map(([name, live]) => {
     const sum = (kind: keyof TrafficRates) => live.reduce((all, one) => all + one[kind], 0);

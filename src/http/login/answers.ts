@@ -1,4 +1,4 @@
-/** Answers of the login, for people and for programs. */
+/** The responses of the login, for people and for programs. */
 
 import { pathOf } from "../origin/url.ts";
 import { Problem, problemResponse, type ProblemStatus } from "../rest/problem.ts";
@@ -11,7 +11,7 @@ export function refusal({ url }: Request, status: ProblemStatus, detail: string)
   );
 }
 
-/** Whether a browser will show the answer to a person. */
+/** Whether a browser will show the response to a person. */
 export function wantsPage({ method, headers }: Request): boolean {
   return method === "GET" && (headers.get("accept") ?? "").includes("text/html");
 }

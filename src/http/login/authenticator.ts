@@ -21,17 +21,17 @@ export interface AuthenticatorParts {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** How long a refusal takes, in milliseconds. */
+  /** The delay before a failed login gets its response, in milliseconds. */
   readonly refusalDelayMs: () => number;
   checkPassword(name: string, password: string): Promise<boolean>;
   readonly digestOf: DigestOf;
   /** For a server with several logins. */
   readonly cookieName?: string;
-  /** Null where no bearer tokens are taken. */
+  /** Null when bearer tokens are not accepted. */
   readonly checkToken: CheckToken | null;
 }
 
-/** How many logins are checked at the same time; more are turned away. */
+/** The maximum number of concurrent login checks; further logins are rejected. */
 const MAX_CHECKS = 100;
 const MAX_REFUSALS_PER_SECOND = 10;
 const MAX_FORM_BYTES = 8_192;
@@ -52,7 +52,7 @@ export class Authenticator {
     this.#refusals = new BoundedLog(parts.logger, nowMs, { maxPerSecond: MAX_REFUSALS_PER_SECOND });
   }
 
-  /** The principal of a request; without a login, an answer that says how to log in. */
+  /** The principal of a request; without a login, a response that explains how to log in. */
   async identify(request: Request, info: HttpRequestInfo): Promise<Principal | Response> {
     const pathname = pathOf(request.url);
     if (pathname === "/login") return await this.#onLogin(request, info);
@@ -110,7 +110,7 @@ export class Authenticator {
     const form = new URLSearchParams(await request.text());
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
-    // Before the check: a password that changes meanwhile is not the one that was checked.
+    // Read before the check, because a password that changes meanwhile is not the one that was checked.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {

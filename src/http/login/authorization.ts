@@ -1,6 +1,6 @@
 /**
- * Checks the permissions of a request's sender. The node executes HTTP requests under its own name, which may do
- * everything, so the check must come before.
+ * Checks the permissions of a request's sender. The node executes HTTP requests as its own principal, which may do
+ * everything, so this check must come first.
  */
 
 import { type HttpHandler, type HttpRequestInfo, isEventStream } from "../../platform/http.ts";
@@ -33,7 +33,7 @@ export interface AuthorizationParts {
   readonly digestOf: DigestOf;
   /** Whether a client has a right; a refusal is logged. */
   allows(client: Client, need: Need): boolean;
-  /** Whether a client has a right, without a word. */
+  /** Whether a client has a right; a refusal is not logged. */
   has(client: Client, right: Right, name?: string): boolean;
   /** Whether a request with this need creates a topic. */
   makesTopic(need: Need): boolean;
@@ -70,7 +70,7 @@ export class Authorization {
     };
   }
 
-  /** Wraps the answer; a streaming one ends as soon as the user is deleted or loses the permission. */
+  /** Wraps the response; a streaming response ends as soon as the user is deleted or loses the permission. */
   #endingWith(response: Response, client: Client, needs: readonly Need[]): Response {
     if (!isEventStream(response) || response.body === null) return response;
     const { metadata, digestOf, allows } = this.#parts;

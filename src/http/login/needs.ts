@@ -1,4 +1,4 @@
-/** The permissions that a request over HTTP needs: those of its route, or full access for all others. */
+/** The permissions that an HTTP request needs: those of its route, or full access if it has no route. */
 
 import { ResourceType } from "../../security/acl/names.ts";
 import { ClusterRight, type Right, TopicRight } from "../../security/acl/rights.ts";
@@ -6,7 +6,7 @@ import { isRegistryPath } from "../registry/paths.ts";
 import { matcherOf } from "../rest/match.ts";
 import { matchRoute } from "../rest/routes.ts";
 
-/** A right on a resource; without a name on the cluster, or on all topics. */
+/** A right on a resource. Without a name, it applies to the cluster or to all topics. */
 export interface Need {
   readonly right: Right;
   readonly name: string | null;

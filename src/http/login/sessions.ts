@@ -9,7 +9,7 @@ import type { Principal } from "../../security/principal.ts";
 import { toBase64 } from "../../security/sasl/scram/scram_messages.ts";
 
 const SESSION_MS = 12 * 3_600_000;
-/** More sessions than people: the oldest ends for the next one. */
+/** The limit on sessions; a new session evicts the oldest. */
 const MAX_SESSIONS = 10_000;
 
 /** A user whose password was correct. */
@@ -59,7 +59,7 @@ export class Sessions {
     return cookie(`${this.#cookie}=${id}`, SESSION_MS / 1000, isSecure);
   }
 
-  /** The user of a request's cookie; null when it has none that counts. */
+  /** The user of a request's cookie; null when the request has no valid cookie. */
   find(request: Request): Principal | null {
     const id = idIn(request, this.#cookie);
     const session = id === null ? undefined : this.#sessions.get(id);

@@ -77,7 +77,7 @@ class Page {
     return this.#pieces;
   }
 
-  /** Metrics of one thing, which has no labels; none where there is no such thing. */
+  /** The metrics of a single sample without labels; none when the sample is missing. */
   *#one<Sample>(metrics: catalog.Metrics<Sample>, sample: Sample | null): PlainSteps<void> {
     if (sample !== null) yield* this.#each(metrics, [], [[[], sample]]);
   }
@@ -107,7 +107,7 @@ class Page {
   /** The partitions with the most traffic since the start, when not all of them may be shown. */
   *#busiest(partitions: readonly PartitionSample[], limit: number): PlainSteps<readonly PartitionSample[]> {
     if (partitions.length <= limit) return partitions;
-    // There may be very many, and numbers alone are sorted quickly.
+    // There may be very many partitions, and plain numbers sort quickly.
     const weights = new Float64Array(partitions.length);
     for (const [index, { traffic }] of partitions.entries()) {
       weights[index] = traffic.bytesIn + traffic.bytesOut;
@@ -166,7 +166,7 @@ function laggards(groups: readonly GroupSample[], limit: number): OfGroup[] {
   return shown;
 }
 
-/** The lag of the last one shown: there may be very many, and numbers alone are sorted quickly. */
+/** The lag of the last partition shown. There may be very many partitions, and plain numbers sort quickly. */
 function leastLagShown(groups: readonly GroupSample[], count: number, limit: number): number {
   if (limit === 0) return Infinity;
   const lags = new Float64Array(count);

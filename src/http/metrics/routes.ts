@@ -1,4 +1,4 @@
-/** /metrics for Prometheus, and /live for charts that move. */
+/** /metrics for Prometheus, and /live for live charts. */
 
 import { runSteps } from "../../core/work/runner.ts";
 import type { App } from "../app.ts";
@@ -35,7 +35,7 @@ function seenBy(sender: Sender): SeesGroup {
   return (groupId) => sender.has(GroupRight.DESCRIBE, groupId);
 }
 
-/** Each piece is sent when the client has taken the one before. */
+/** Each piece is sent when the client has read the previous one. */
 function streamOf(pieces: readonly Uint8Array<ArrayBuffer>[]): ReadableStream<Uint8Array<ArrayBuffer>> {
   const left = pieces.values();
   return new ReadableStream({

@@ -12,9 +12,9 @@ type WritePage = (format: MetricsFormat, seesGroup?: SeesGroup) => PagePieces | 
 
 export class SharedPages {
   readonly #write: WritePage;
-  /** The pages that are not begun yet. */
+  /** The pages that have not been started yet. */
   readonly #next = new Map<MetricsFormat, Promise<PagePieces>>();
-  /** Settles when the page before them is made. */
+  /** Settles when the page that precedes the waiting pages is complete. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(write: WritePage) {

@@ -1,4 +1,4 @@
-/** The names that a node goes by: a Host header has to be one of them, or an address. */
+/** The host names of a node. A Host header must be one of these names or an address. */
 
 import type { HttpContext } from "../context.ts";
 import { httpAddress } from "../listen.ts";
@@ -6,14 +6,17 @@ import { httpAddress } from "../listen.ts";
 const HOST = /^(\[[0-9A-Fa-f:.]+\]|[\w.-]+)(?::\d{1,5})?$/;
 const IPV4 = /^\d{1,3}(\.\d{1,3}){3}$/;
 
-/** Whether a Host header is a name or an address with or without a port: no other signs, and no address that is none. */
+/**
+ * Whether a Host header is a name or an address, with or without a port. Other characters and malformed addresses are
+ * invalid.
+ */
 export function isHost(host: string): boolean {
   return HOST.test(host) && URL.canParse(`http://${host}/`);
 }
 
 /**
  * Whether a Host header names this node. Addresses and localhost always do, because nobody can redirect them; `names`
- * are the others.
+ * lists the other accepted names.
  */
 export function isOurHost(host: string, names: readonly string[]): boolean {
   const name = HOST.exec(host)?.[1]?.toLowerCase();
@@ -25,8 +28,8 @@ export function isOurHost(host: string, names: readonly string[]): boolean {
 }
 
 /**
- * Endings that public DNS does not have: reserved ones (RFC 6761, 6762 with its appendix G, 8375), those of Kubernetes,
- * and services that are called as our manifests and Kafka's call them, under which a StatefulSet's pods have names.
+ * Suffixes that do not exist in public DNS: reserved ones (RFC 6761, 6762 with its appendix G, 8375), those of
+ * Kubernetes, and the service names in our manifests and Kafka's, under which a StatefulSet's pods are named.
  */
 const PRIVATE_ENDING =
   /(^|\.)(local|localhost|test|home\.arpa|internal|intranet|private|corp|home|lan|svc|sluice|kafka)$/;
@@ -42,7 +45,7 @@ export function isPrivateHost(host: string): boolean {
   return name !== "" && (PRIVATE_ENDING.test(name) || !PUBLIC_ENDING.test(name));
 }
 
-/** A name with a dot at its end is the same one, written in full. */
+/** A name with a trailing dot is the fully qualified form of the same name. */
 function withoutDot(name: string): string {
   return name.endsWith(".") ? name.slice(0, -1) : name;
 }

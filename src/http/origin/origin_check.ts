@@ -11,7 +11,7 @@ import { isHost, isOurHost, isPrivateHost } from "./host_names.ts";
 
 /** The hosts and origins that are accepted. */
 export interface OriginOptions {
-  /** Names that the node goes by beside localhost and addresses. */
+  /** The node's host names, besides localhost and addresses. */
   readonly names: () => readonly string[];
   /** Other origins whose pages have full access, such as `https://console.example`. */
   readonly origins: readonly string[];
@@ -22,7 +22,7 @@ const CORS_HEADERS = "authorization, content-encoding, content-type, last-event-
 
 export class OriginCheck {
   readonly #options: OriginOptions;
-  /** The host that was last found to be ours: nearly always the one of the next request. */
+  /** The last accepted host; the next request nearly always has the same one. */
   #lastHost = "";
 
   constructor(options: OriginOptions) {
@@ -46,7 +46,7 @@ export class OriginCheck {
     };
   }
 
-  /** The request with its normalized URL. Throws a {@link Problem} for one that does not pass. */
+  /** The request with its normalized URL. Throws a {@link Problem} if the request fails the checks. */
   #checked(request: Request): Request {
     const { method, headers, url: sent } = request;
     if (!METHODS.includes(method)) {
@@ -55,7 +55,7 @@ export class OriginCheck {
         headers: { allow },
       });
     }
-    // A request without a Host comes from no browser: load balancers look after a node so.
+    // A request without a Host does not come from a browser: load balancers send such health checks.
     const host = headers.get("host") || null;
     if (host !== null && host !== this.#lastHost && !isHost(host)) {
       throw new Problem(400, `invalid Host header "${host}"; expected HOST or HOST:PORT`);
@@ -90,7 +90,7 @@ export class OriginCheck {
     if (origin !== null && (isOurOrigin(origin, headers, host) || this.#options.origins.includes(origin))) {
       return;
     }
-    // Preflight requests get an answer; missing headers mean that the origin is refused.
+    // Preflight requests get a response; missing headers in it mean that the origin is rejected.
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,
@@ -103,16 +103,16 @@ export class OriginCheck {
 /** Whether the page is from the host of the request, or from the host that a proxy received. */
 function isOurOrigin(origin: string, headers: Headers, host: string): boolean {
   const page = /^https?:\/\/(.+)$/.exec(origin)?.[1];
-  // No page can send the second one elsewhere without asking first (CORS).
+  // No page can send X-Forwarded-Host to another origin without a preflight request (CORS).
   return page !== undefined && (page === host || page === headers.get("x-forwarded-host"));
 }
 
-/** Whether a browser follows a link; the answer is then shown to the user only. */
+/** Whether a browser follows a link; the response is then shown only to the user. */
 function isLink(headers: Headers): boolean {
   return headers.get("sec-fetch-mode") === "navigate" && headers.get("sec-fetch-dest") === "document";
 }
 
-/** Probes come under whatever name they like, and learn nothing that others may not know. */
+/** Probes may use any host name, and learn nothing confidential. */
 function isHealth(url: string): boolean {
   return /^\/health(\/|$)/.test(pathOf(url));
 }
@@ -122,7 +122,7 @@ function isMetrics(url: string): boolean {
   return pathOf(url) === "/metrics";
 }
 
-/** Adds the headers that let a page of another origin read the answer (CORS), and answers preflight requests. */
+/** Adds the headers that let a page of another origin read the response (CORS), and handles preflight requests. */
 async function withCorsHeaders(
   { method }: Request,
   origin: string,

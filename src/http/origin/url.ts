@@ -4,7 +4,7 @@
  * result.
  */
 
-/** URLs that every reader understands in the same way: by far the most. */
+/** URLs that every parser reads in the same way; nearly all URLs are like this. */
 const PLAIN = /^https?:\/\/[\w.:[\]-]+(?:\/[\w-][\w.-]*)*\/?(?:\?[\w=&.-]*)?$/;
 
 /**
@@ -13,7 +13,7 @@ const PLAIN = /^https?:\/\/[\w.:[\]-]+(?:\/[\w-][\w.-]*)*\/?(?:\?[\w=&.-]*)?$/;
  */
 export function normalizedUrl(sent: string): string | null {
   if (PLAIN.test(sent)) return sent;
-  // Bun gives no more than the path of a request without a Host.
+  // For a request without a Host, Bun gives only the path.
   const text = sent.startsWith("/") ? `http://localhost${sent}` : sent;
   if (!URL.canParse(text)) return null;
   const url = new URL(text);

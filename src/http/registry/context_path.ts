@@ -1,6 +1,6 @@
 /**
- * Paths with a context in front: `/contexts/.team/subjects/orders-value` is the subject "orders-value" of the context
- * ".team". Clients get there with `http://HOST:PORT/contexts/.team` as the URL of their registry.
+ * Paths with a context prefix: `/contexts/.team/subjects/orders-value` is the subject "orders-value" of the context
+ * ".team". Clients use such paths when their registry URL is `http://HOST:PORT/contexts/.team`.
  */
 
 import { RegistryError } from "../../registry/errors.ts";

@@ -1,4 +1,7 @@
-/** Metadata and rules in bodies. What is not known is left out, and the rest has one order, so that equal ones are equal. */
+/**
+ * Metadata and rules in bodies. Unknown fields are dropped and the rest is put in a fixed order, so that equal content
+ * compares equal.
+ */
 
 import { ruleSetOf } from "../../registry/changes/data_contract.ts";
 import type { Metadata, Rule, RuleSet } from "../../registry/records.ts";

@@ -1,6 +1,6 @@
 /**
- * The fields of a JSON body. As in Confluent's registry, a text may stand for a number or a boolean and they for a text,
- * because clients in many languages have come to send that.
+ * The fields of a JSON body. As in Confluent's registry, a string is accepted for a number or a boolean and vice versa,
+ * because clients in many languages send such values.
  */
 
 import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
@@ -18,7 +18,7 @@ export function textIn(fields: Fields, name: string): string | null {
   return String(value);
 }
 
-/** An int32, from which decimals are cut. */
+/** An int32; decimals are truncated. */
 export function numberIn(fields: Fields, name: string): number | null {
   const value = plainNumber(fields[name] ?? null);
   if (value === null || (typeof value === "string" && value.trim() === "")) return null;
@@ -52,7 +52,7 @@ export function objectsIn(fields: Fields, name: string): readonly Fields[] | nul
   return value;
 }
 
-/** Texts in order, each one once. */
+/** Sorted strings, without duplicates. */
 export function textsIn(fields: Fields, name: string): readonly string[] | null {
   const value = fields[name] ?? null;
   if (value === null) return null;
@@ -61,7 +61,7 @@ export function textsIn(fields: Fields, name: string): readonly string[] | null 
   return [...new Set(texts.filter((one) => one !== null))].sort();
 }
 
-/** An object whose values are alike, in the order of its keys. */
+/** An object whose values have one type, in the order of its keys. */
 export function mapIn<T>(
   fields: Fields,
   name: string,

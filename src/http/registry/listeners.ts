@@ -43,12 +43,12 @@ export function registryListeners(config: BrokerConfig, logger: Logger): Registr
   });
 }
 
-/** The same handler, for the paths of the schema registry alone. */
+/** Restricts a handler to the paths of the schema registry. */
 export function registryOnly(handler: HttpHandler): HttpHandler {
   return (request, info) => {
     const path = pathOf(request.url);
     if (isRegistryPath(path)) return handler(request, info);
-    // Clients and health checks look here whether it is there.
+    // Clients and health checks request this path to see whether the registry is up.
     if (path === "/") return answer(200, {});
     return answer(404, { error_code: 404, message: "HTTP 404 Not Found" });
   };

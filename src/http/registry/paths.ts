@@ -1,4 +1,4 @@
-/** The paths of the schema registry: Confluent's, which clients put behind the URL of their registry. */
+/** The paths of the schema registry: Confluent's paths, which clients append to their registry URL. */
 
 export const REGISTRY_PATHS = [
   "/subjects",
@@ -8,7 +8,7 @@ export const REGISTRY_PATHS = [
   "/compatibility",
   "/contexts",
   "/v1/metadata",
-  // Newer clients ask here for the subject of a topic. They take its usual name only after a 404.
+  // Newer clients request the subject of a topic here. They use the default subject name only after a 404.
   "/associations",
 ] as const;
 

@@ -22,11 +22,11 @@ export interface RegistryRequest {
   /** The parts of the path that have a name, decoded. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
-  /** The JSON that came; null for an empty body. */
+  /** The parsed JSON body; null for an empty body. */
   readonly body: unknown;
   /**
-   * Whether the client takes fields that it does not know. Others get those that all versions of Confluent's registry
-   * have had.
+   * Whether the client accepts unknown fields. Other clients get only the fields that every version of Confluent's
+   * registry has had.
    */
   readonly isTolerant: boolean;
 }
@@ -42,12 +42,12 @@ export function whole({ query }: RegistryRequest, name: string, otherwise: numbe
   return Number(text);
 }
 
-/** The subject of the path, in the one way to write it. */
+/** The subject of the path, in canonical form. */
 export function subjectIn({ params }: RegistryRequest): string {
   return subjectText(parseSubject(params["subject"]!));
 }
 
-/** The same for a subject that is to be changed. Throws `RegistryError` for one that cannot exist. */
+/** Like `subjectIn`, for a subject that is to be changed. Throws `RegistryError` for an invalid subject. */
 export function newSubjectIn(request: RegistryRequest): string {
   const subject = request.params["subject"]!;
   if (!isValidSubject(subject)) throw refusals.invalidSubject(subject);
@@ -77,7 +77,7 @@ export function fieldsIn({ body }: Pick<RegistryRequest, "body">): Fields {
   throw new RegistryError(body === null ? 422 : 400, "the body must be a JSON object");
 }
 
-/** The schema that came for a subject. Its sender must be allowed to read the schemas that it refers to. */
+/** The schema sent for a subject. Its sender must be allowed to read the schemas that it refers to. */
 export function schemaIn(request: RegistryRequest, subject: string): SentSchema {
   const body = fieldsIn(request);
   const id = numberIn(body, "id") ?? -1;

@@ -1,4 +1,4 @@
-/** Permissions in the schema registry: those on a topic hold for its subjects. */
+/** Permissions in the schema registry: the permissions on a topic apply to its subjects. */
 
 import { parseSubject, topicOf } from "../../registry/subjects.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
@@ -32,7 +32,7 @@ export function demandChange(sender: Sender, subject: string | null): void {
   sender.noteChange();
 }
 
-/** Whether settings are those of many subjects. */
+/** Whether the settings are shared by many subjects. */
 function isShared(subject: string | null): boolean {
   return subject === null || parseSubject(subject).name === "";
 }

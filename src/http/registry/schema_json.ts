@@ -1,4 +1,4 @@
-/** How schemas and settings are answered. */
+/** The JSON form of schemas and settings in responses. */
 
 import { guidOf } from "../../registry/guid.ts";
 import { refusing } from "../../registry/parsed.ts";
@@ -49,7 +49,7 @@ const FORMS: ReadonlyMap<string, "serialized" | "resolved" | "withoutExtensions"
   ["ignore_extensions", "withoutExtensions"],
 ]);
 
-/** Those tags of a schema that the request asks for, as far as it asks for any. */
+/** The schema's tags that the request asks for, if any. */
 export async function tagsJson(one: StoredSchema, { query, registry }: RegistryRequest): Promise<object> {
   const wanted = query.getAll("findTags").filter((tag) => tag !== "");
   if (wanted.length === 0) return {};
@@ -78,7 +78,7 @@ export function versionJson(one: StoredSchema, request: RegistryRequest): object
   return { subject: one.subject, ...registeredJson(one, request) };
 }
 
-/** The same for the client that has named the subject. */
+/** A version of a subject, for a client that has named the subject. */
 export function registeredJson(one: StoredSchema, request: RegistryRequest): object {
   return { version: one.version, id: one.id, ...newerFieldsOf(one, request), ...contentOf(one, request) };
 }

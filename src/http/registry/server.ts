@@ -56,7 +56,7 @@ export class RegistryServer {
 
   async #run(request: Request, sender: Sender): Promise<unknown> {
     const { method, headers } = request;
-    // Clients join their paths from parts that may bring slashes of their own.
+    // Clients join their paths from parts that may have their own slashes.
     const asked = pathOf(request.url).replace(/\/{2,}/g, "/");
     const { path, query } = inContext(asked, new URL(request.url).searchParams);
     const found = findRoute(method, path);
@@ -75,7 +75,7 @@ export class RegistryServer {
   }
 
   async #bodyOf(request: Request): Promise<unknown> {
-    // A page of others can send text/plain and forms without asking; it cannot send JSON (CORS).
+    // A page of another origin can send text/plain and forms without a preflight request, but not JSON (CORS).
     if (!ACCEPTED_TYPES.includes(contentTypeOf(request))) {
       throw new RegistryError(415, "HTTP 415 Unsupported Media Type");
     }
@@ -99,7 +99,7 @@ export class RegistryServer {
   }
 }
 
-/** Where a subject is an alias of another one, requests for its schemas are requests for those of the other one. */
+/** Requests for the schemas of an alias go to the subject that the alias stands for. */
 async function withoutAlias(
   path: string,
   params: Match["params"],
@@ -110,7 +110,7 @@ async function withoutAlias(
   return { ...params, subject: state.behind(subjectText(parseSubject(params["subject"]))) };
 }
 
-/** The content type that a client takes; null when it takes none of ours. */
+/** The content type that a client accepts; null when it accepts none of ours. */
 function typeFor(accept: string | null): string | null {
   const wanted = (accept ?? "*/*").split(",").map((one) => one.replace(/;.*$/s, "").trim().toLowerCase());
   if (wanted.some((one) => /^(?:\*.*|application\/\*)?$/.test(one))) return TYPES[0];

@@ -9,7 +9,7 @@ import { BrokerError } from "../../client/errors.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
 
-/** The most users with open connections; the one who was idle for longest has to log in again. */
+/** The maximum number of users with open connections; beyond it, the user who was idle longest must log in again. */
 const MAX_USERS = 100;
 /** How long a password counts as valid before the cluster is asked again, in milliseconds. */
 const RECHECK_MS = 60_000;
@@ -43,7 +43,7 @@ export class Logins {
     this.#secret = random.bytes(32);
   }
 
-  /** The digest of a password; without one, that of the user's current login, or null. */
+  /** The digest of a password. Without a password, the digest of the user's current login, or null. */
   digestOf(name: string, password?: string): string | null {
     if (password === undefined) return this.#users.get(name)?.digest ?? null;
     return createHmac("sha256", this.#secret).update(JSON.stringify([name, password])).digest("hex");
@@ -51,7 +51,7 @@ export class Logins {
 
   /** Whether the cluster accepts the password. Throws when the cluster is unreachable. */
   async check(name: string, password: string): Promise<boolean> {
-    // The JAAS line that carries them cannot hold control characters.
+    // The JAAS line that carries the name and password cannot hold control characters.
     if (/\p{Cc}/u.test(name + password)) return false;
     const digest = this.digestOf(name, password)!;
     if (this.digestOf(name) === digest) return await this.siteOf(name) !== null;

@@ -72,7 +72,7 @@ export class Site {
     app.all("*", async ({ req: { raw } }) => {
       if (!isRegistryPath(pathOf(raw.url))) return notFound(raw);
       const hasBody = raw.method === "POST" || raw.method === "PUT";
-      // A page of another origin cannot send JSON without asking first (CORS).
+      // A page of another origin cannot send JSON without a preflight request (CORS).
       if (hasBody && !contentTypeOf(raw).endsWith("json")) {
         throw new Problem(415, "unsupported content type; expected JSON");
       }

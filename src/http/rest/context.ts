@@ -14,11 +14,14 @@ import { Producers } from "./records/write/producers.ts";
 import { readableRecords, RecordView, type ViewChoice } from "./records/record_view.ts";
 import { TransactionalIds } from "./records/write/transactional_ids.ts";
 
-/** How many requests may follow a topic, wait for records or a rebalance, or ask the controller, at the same time. */
+/**
+ * The maximum number of concurrent requests that follow a topic, wait for records or a rebalance, or call the
+ * controller.
+ */
 const MAX_STREAMS = 64;
 const MAX_WAITING = 64;
 const MAX_CONTROLLING = 32;
-/** The most bytes of a body that is not one of records. */
+/** The maximum size in bytes of a body that does not contain records. */
 export const MAX_BODY_BYTES = 1_048_576;
 /** The most records in one body. */
 export const MAX_BATCH_RECORDS = 10_000;
@@ -73,7 +76,7 @@ export class RestContext {
     return this.#grouping ??= this.#open();
   }
 
-  /** How a sender sees records. */
+  /** The view that converts records for a sender. */
   viewFor(sender: Sender, { format, keyAs, valueAs }: ViewChoice): RecordView {
     return new RecordView({ readable: this.#readable, sender, format, keyAs, valueAs });
   }
@@ -105,7 +108,7 @@ export class RestContext {
     return this.#newCluster("sluice-rest-stream");
   }
 
-  /** Has `task` called when the node stops. */
+  /** Registers `task` to be called when the node stops. */
   onStop(task: () => void): void {
     this.#stopTasks.add(task);
   }

@@ -12,7 +12,7 @@ import {
   type Shape,
 } from "../../admin/schema.ts";
 
-/** Problems that any request may come back with. */
+/** Problems that any request may return. */
 const everywhere: readonly ProblemStatus[] = [400, 403, 421, 429, 500, 503, 504];
 /** Problems of requests with a body. */
 const withBody: readonly ProblemStatus[] = [413, 415, 422];
@@ -59,7 +59,7 @@ export function openApiOf(routes: readonly Route[], info: DocumentInfo): Tree {
   };
 }
 
-/** Takes named schemas out of a tree, which refers to them already. */
+/** Extracts named schemas from a tree that already refers to them. */
 function collect(value: unknown, components: Map<string, JsonSchema>): unknown {
   if (Array.isArray(value)) return value.map((one) => collect(one, components));
   if (typeof value !== "object" || value === null) return value;

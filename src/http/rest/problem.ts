@@ -32,7 +32,7 @@ export type ProblemStatus = keyof typeof statusTitles;
 
 export const PROBLEM_TYPE = "application/problem+json";
 
-/** Something in a request that is not as it must be. */
+/** An invalid part of a request. */
 export interface FieldFault {
   /** A JSON Pointer into the body, or the name of a parameter. */
   readonly at: string;
@@ -43,12 +43,12 @@ interface ProblemFacts {
   readonly faults?: readonly FieldFault[];
   /** Kafka's error code, when a broker refused the request. */
   readonly code?: number;
-  /** When it may be worth to try again, in seconds. */
+  /** The suggested delay before a retry, in seconds. */
   readonly retryAfterS?: number;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** A request that is not answered as it wished. */
+/** The error of a request that fails. */
 export class Problem extends Error {
   override readonly name = "Problem";
   readonly status: ProblemStatus;

@@ -1,4 +1,4 @@
-/** A route of the REST interface: its parameters, its answer and its handler, in one declaration. */
+/** A route of the REST interface: its parameters, its response and its handler, in one declaration. */
 
 import type { Right } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
@@ -17,10 +17,10 @@ export interface RouteInput<P extends Shape, Q extends Shape, B> {
   readonly sender: Sender;
 }
 
-/** The answer: a value for its schema, or a complete response. */
+/** The handler's result: a value for the response schema, or a complete response. */
 export type Reply<R> = Response | { readonly status?: number; readonly body: R };
 
-/** A body that comes in another form than one JSON value: the handler reads it. */
+/** A body that is not a single JSON value; the handler reads it. */
 export interface RawBody {
   readonly contentTypes: Readonly<Record<string, Schema<unknown>>>;
 }
@@ -42,7 +42,7 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   readonly description?: string;
   readonly params?: P;
   readonly query?: Q;
-  /** The JSON that it takes. Left out: nothing. */
+  /** The schema of the JSON request body; omitted when there is no body. */
   readonly body?: Schema<B>;
   /** An empty body counts as an object without fields. */
   readonly isBodyOptional?: boolean;
@@ -50,14 +50,14 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   readonly success: {
     readonly status: 200 | 201 | 202 | 204;
     readonly description: string;
-    /** The JSON that it gives; left out for a 204 and for streams. */
+    /** The schema of the JSON response; omitted for a 204 and for streams. */
     readonly schema?: Schema<R>;
     /** Another content type than JSON. */
     readonly contentType?: string;
     /** Other successes, with the same schema. */
     readonly also?: Readonly<Record<number, string>>;
   };
-  /** The problems that can be had beside those of every route. */
+  /** The problems that this route can return, besides those common to all routes. */
   readonly problems?: readonly ProblemStatus[];
   handle(input: RouteInput<P, Q, B>, rest: RestContext): Promise<Reply<NoInfer<R>>> | Reply<NoInfer<R>>;
 }

@@ -68,7 +68,7 @@ export class RouteServer {
     if (method === "GET" || method === "DELETE") return undefined;
     const types = rawBody === undefined ? [JSON_TYPE] : Object.keys(rawBody.contentTypes);
     const type = contentTypeOf(request);
-    // A page of another origin can send text/plain and forms without asking; it cannot send JSON (CORS).
+    // A page of another origin can send text/plain and forms without a preflight request, but not JSON (CORS).
     if (!types.includes(type)) {
       throw new Problem(415, `unsupported content type "${type}"; expected ${types.join(" or ")}`, {
         headers: { accept: types.join(", ") },

@@ -38,7 +38,7 @@ export class AppendCheck {
   readonly #sent = new SentRecords();
   #config: LogConfig;
   #verify: { readonly maxBytes: number; readonly fromProducer: boolean };
-  /** Producers as they will be behind the batches checked so far; used only when there are several batches. */
+  /** The producer states after the batches checked so far; used only when there are several batches. */
   readonly #staged = new Map<Long, ProducerEntry>();
 
   constructor(producers: ProducerState, config: LogConfig) {
@@ -100,7 +100,7 @@ export class AppendCheck {
     if (batch.isTransactional && batch.producerId < 0) {
       return refused("invalid-record", "append: missing producer id in a transactional batch");
     }
-    // A producer does not know the place of its batch in the log.
+    // A producer does not know its batch's offset in the log.
     if (batch.baseOffset !== 0) {
       return refused("invalid-record", `append: invalid base offset ${batch.baseOffset}, expected 0`);
     }
@@ -150,7 +150,10 @@ export interface FollowerBatches {
   readonly maxTimestamp: Long;
 }
 
-/** Checks batches from a leader: whole, sound, and none of them below `logEndOffset`. There is at least one. */
+/**
+ * Checks that batches from a leader are complete and valid, and that none is below `logEndOffset`. There is at least
+ * one batch.
+ */
 export function checkFollowerBatches(
   records: Uint8Array,
   logEndOffset: number,

@@ -18,9 +18,9 @@ export type AppendError =
   | "invalid-record"
   /** INVALID_TIMESTAMP: beyond `message.timestamp.before.max.ms` or `message.timestamp.after.max.ms`. */
   | "invalid-timestamp"
-  /** Of the producer's state: see {@link ProducerFault}. */
+  /** An error from the producer's state: see {@link ProducerFault}. */
   | ProducerFault
-  /** Internal: the records take long to check, which `checkInSlices` must do first. */
+  /** Internal: checking the records takes long, so `checkInSlices` must run first. */
   | "needs-slices"
   /** For followers: the batches do not continue the log. */
   | "unexpected-offset"
@@ -45,7 +45,7 @@ export interface Appended {
 export interface AppendRefused {
   readonly error: AppendError;
   readonly message: string;
-  /** The records that were wrong, when it was because of some of them (KIP-467). */
+  /** The invalid records, when individual records caused the rejection (KIP-467). */
   readonly records?: readonly RefusedRecord[];
 }
 
@@ -77,8 +77,8 @@ export interface AppendOptions {
   /** "client" by default. */
   readonly origin?: AppendOrigin | undefined;
   /**
-   * The verification of a transactional batch by its coordinator (KIP-890); null when its transaction was open here and
-   * must still be. Batches without one are not checked.
+   * The coordinator's verification of a transactional batch (KIP-890); null when its transaction was already open here
+   * and must still be open. Batches without a guard are not checked.
    */
   readonly guard?: VerificationGuard | null | undefined;
   /** The result of `checkInSlices`, for a batch whose records were checked before the append. */

@@ -101,7 +101,7 @@ export class LogAppender {
     const checked = checkFollowerBatches(records, logEndOffset);
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
-    // Compaction may have removed more offsets than a segment can hold: the next one begins behind them.
+    // Compaction may have removed more offsets than a segment can hold; then the next segment begins after them.
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
@@ -167,7 +167,8 @@ export class LogAppender {
   roll(): void {
     const { segments, flusher, producers, state: { logEndOffset } } = this.#parts;
     const old = segments.active;
-    // Whatever it holds, all batches may have wrong offsets, and two segments cannot begin at the same one.
+    // Even a non-empty segment may hold only batches with wrong offsets, and two segments cannot have the same base
+    // offset.
     if (logEndOffset === old.baseOffset) return;
     segments.begin(logEndOffset);
     old.seal();
@@ -213,8 +214,8 @@ export class LogAppender {
 /** Refuses an append after a disk error, and takes the log offline unless the error is temporary. */
 export function refuseFailure(log: PartitionLog, error: unknown): AppendRefused {
   if (!(error instanceof DiskError)) throw error;
-  // Reads work while the disk is full, and appends work again when there is space; the same when no file can be
-  // opened.
+  // While the disk is full, reads still work, and appends work again once there is space. The same applies when no file
+  // can be opened.
   if (error.isPassing) {
     return refused("no-space", error.message);
   }

@@ -22,7 +22,7 @@ export function mustRoll(
     times.sizeBytes + TIME_INDEX_ENTRY_BYTES > config.segmentIndexBytes;
 }
 
-/** Tells when a segment has reached the age of `segment.ms`, less a random part of `segment.jitter.ms`. */
+/** Detects when a segment has reached the age of `segment.ms`, minus a random part of `segment.jitter.ms`. */
 export class RollClock {
   readonly #context: LogContext;
   #config: LogConfig;
@@ -57,8 +57,8 @@ export class RollClock {
   }
 
   /**
-   * True when `active` holds records and was begun too long ago. By the clock and not by the records: those of a
-   * log that is being filled with old records are old from the start.
+   * True when `active` holds records and was created too long ago. Uses the clock, not record timestamps: a log that is
+   * being filled with old records would look old from the start.
    */
   isOld(active: Segment): boolean {
     return active.sizeBytes > 0 && this.#context.clock.monotonicMs() - active.createdMs > this.#limitMs;

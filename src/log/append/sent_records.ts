@@ -1,6 +1,6 @@
 /**
- * Checks the records inside a batch that a client sent, as Kafka's leaders do: a right checksum says only that they
- * came as they were sent. Wrong fields in the header of valid records are corrected.
+ * Checks the records inside a batch that a client sent, as Kafka's leaders do: a valid checksum only proves that they
+ * arrived unchanged. If the records are valid, wrong header fields are corrected.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -15,7 +15,7 @@ import { rewriteBatch } from "../../records/rewrite_batch.ts";
 import type { AppendError, AppendRefused, RefusedRecord, SoundRecords } from "./append_result.ts";
 import type { LogConfig } from "../log_config.ts";
 
-/** How many wrong records an answer names: it should not outgrow the request by much. */
+/** The maximum number of invalid records that a response lists: it should not be much larger than the request. */
 export const MAX_NAMED = 10_000;
 /** Records that take more than {@link AT_ONCE_BYTES} are decompressed and checked before the append. */
 export const NEEDS_SLICES: AppendRefused = {
@@ -27,7 +27,8 @@ export const NEEDS_SLICES: AppendRefused = {
 const RECORDS_AT_ONCE = 16_384;
 
 /**
- * Checks the records of `batch`, which take `payload` decompressed, before the append, while others have their turns.
+ * Checks the records of `batch` before the append, in time slices so that other work can run. `payload` holds the
+ * decompressed records.
  */
 export async function checkInSlices(
   batch: BatchView,
@@ -44,15 +45,15 @@ export class SentRecords implements SoundRecords {
   readonly #walk = new RecordWalk();
 
   /**
-   * Checks the records of a batch whose header and checksum are sound; null when they may be appended. Where they take
-   * too long for that it says "needs-slices".
+   * Checks the records of a batch with a valid header and checksum; null when they may be appended. Returns
+   * "needs-slices" if the check would take too long.
    */
   check(batch: BatchView, config: LogConfig, nowMs: number): AppendRefused | null {
     const wanted = { batch, config, nowMs };
     const { bytes, compressionId } = batch;
     const recordsAt = batch.at + BATCH_HEADER_BYTES;
     const mostBytes = config.maxDecompressedBatchBytes;
-    // For a few records, a view of them would cost more than the walk over them.
+    // For a few records, creating a view would cost more than iterating over them.
     if (
       compressionId === 0 && bytes.length - recordsAt <= mostBytes &&
       batch.at + batch.sizeBytes === bytes.length
@@ -111,7 +112,7 @@ export class SentRecords implements SoundRecords {
     }
   }
 
-  /** Whether all records may be appended; false where {@link refuseRecords} has to tell. */
+  /** Whether all records may be appended; false when {@link refuseRecords} must decide. */
   #areUsual(bytes: Uint8Array, { batch, config, nowMs }: Wanted): boolean {
     const { hasKeys, minTimestampDelta, maxTimestampDelta } = this.#walk;
     const { baseTimestamp } = batch;
@@ -137,15 +138,14 @@ export class SentRecords implements SoundRecords {
 }
 
 /**
- * Some clients leave the largest timestamp out, Go's before 2025 among them: retention would take the records for old
- * ones.
+ * Some clients omit the largest timestamp, including Go's before 2025. Retention would then treat the records as old.
  */
 function mendTimestamps(batch: BatchView, maxTimestampMs: Long): void {
   if (batch.maxTimestamp === maxTimestampMs && batch.timestampType === "CreateTime") return;
   setMaxTimestamp(batch.bytes, batch.at, { type: "CreateTime", maxTimestampMs });
 }
 
-/** Whether a timestamp is within the topic's limits, or not there, or of no interest. */
+/** Whether a timestamp is within the topic's limits, absent, or irrelevant. */
 function isAllowed(timestamp: Long, config: LogConfig, nowMs: number): boolean {
   if (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP) return true;
   const timeMs = toNumber(timestamp);

@@ -20,14 +20,14 @@ import type { Segment } from "../segments/segment.ts";
 export class BatchReader {
   /** The current batch, valid until the next {@link fill}. */
   readonly batch: BatchView;
-  /** Why the batch behind the last good one is not sound; no checksum covers its offset. */
+  /** Why the batch after the last good one is invalid; no checksum covers its offset. */
   fault: BatchFault | "an out-of-order offset" | null = null;
   /** How many bytes were read from the file. */
   bytesRead = 0;
   readonly #segment: Segment;
   readonly #end: number;
   readonly #endOffset: number;
-  /** No batch that follows begins before it. */
+  /** No later batch begins before this offset. */
   #nextOffset: number;
   /** Where in the file the window begins. */
   #windowAt: number;
@@ -36,7 +36,7 @@ export class BatchReader {
   /** Where in the window the batch after the current one begins. */
   #nextAt = 0;
 
-  /** Begins at `from`, where a batch begins, and goes to where the segment of `log` ends now. */
+  /** Reads from `from`, the start of a batch, to the current end of the segment of `log`. */
   constructor(
     log: PartitionLog,
     segment: Segment,

@@ -1,11 +1,11 @@
 /**
- * Compacts a log (`cleanup.policy=compact`): only the last record of each key stays, with its offset, timestamp
- * and headers. One pass reads the dirty records into a map of the last offset of each key, then copies every segment
+ * Compacts a log (`cleanup.policy=compact`): only the last record of each key stays, with its offset, timestamp and
+ * headers. One pass reads the dirty records into a map of the last offset of each key, then copies every segment
  * without the records that have a later one in the map. When the map is full, the rest waits for the next pass. It
- * works in steps, so that appends and fetches go on meanwhile.
+ * works in steps, so that appends and fetches continue meanwhile.
  *
- * A copy ends at the same offset as the original: the last batch of a segment stays, without records if need be.
- * Otherwise recovery and verification would take removed records for lost ones.
+ * A copy ends at the same offset as the original: the last batch of a segment stays, without records if necessary.
+ * Otherwise recovery and verification would mistake removed records for lost ones.
  */
 
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
@@ -38,7 +38,7 @@ export interface CompactionOptions {
   readonly quota?: ByteQuota;
   /** The compaction falls behind and must not pause for clients. */
   readonly isUrgent?: boolean;
-  /** True once the compaction is to be given up. */
+  /** True once the compaction is cancelled. */
   readonly isStopped?: () => boolean;
   /** `log.cleaner.dedupe.buffer.size`: the most memory for the map of keys. */
   readonly mapBytes: number;
@@ -61,7 +61,9 @@ export interface CompactionResult {
   readonly outcome: CompactionOutcome;
 }
 
-/** "interrupted" when the log was cut or closed on the way, or must wait; segments that are already replaced stay. */
+/**
+ * "interrupted" when the log was truncated or closed meanwhile, or must wait; segments that are already replaced stay.
+ */
 export type CompactionOutcome = "done" | "interrupted" | "damaged";
 
 /** One pass over a log. Throws DiskError. */
@@ -91,7 +93,7 @@ class Compaction {
   readonly #options: CompactionOptions;
   readonly #bufferBytes: number;
   readonly #map: OffsetMap;
-  /** Null while no batch of a transaction was met. */
+  /** Null until a transactional batch is found. */
   #outcomes: TxnOutcomes | null = null;
   #filter: BatchFilter | null = null;
   /** The leader epoch of the batch that was copied last. */
@@ -186,7 +188,7 @@ class Compaction {
     this.#map.latestOffset = firstUncleanableOffset - 1;
   }
 
-  /** Notes the keys of a batch; false when the map is full, or when what follows must wait. */
+  /** Adds the keys of a batch to the map; false when the map is full, or when the following records must wait. */
   *#putBatch(batch: BatchView): Steps<boolean> {
     const { firstDirtyOffset } = this.#plan;
     // Earlier versions removed the marker of a transaction with its last record.
@@ -208,7 +210,8 @@ class Compaction {
         yield;
       }
     } catch (error) {
-      // The batch is as its producer made it, and not even consumers can read it: it stays, and hides nothing.
+      // The producer wrote the batch like this, and not even consumers can read it. It is kept, and supersedes no
+      // earlier record.
       if (!(error instanceof DecodeError)) throw error;
       return true;
     }
@@ -247,7 +250,9 @@ class Compaction {
     );
   }
 
-  /** Copies what stays of some segments into one and puts it in their place. False when that was not possible. */
+  /**
+   * Copies the retained data of some segments into one segment, which replaces them. False when that was not possible.
+   */
   *#compactGroup(group: readonly Segment[], filter: BatchFilter): Steps<boolean> {
     const { context, directory, config } = this.#log;
     const compacted = new Segment({ ...context, directory }, {
@@ -277,7 +282,7 @@ class Compaction {
       return true;
     } finally {
       compacted.pins--;
-      // Under any other name it may be all that is left of the group.
+      // Under any other name, the file may be the only remaining copy of the group.
       const path = compacted.path(LOG_SUFFIX);
       if (path.endsWith(CLEANED_SUFFIX)) {
         yield shrinkGradually(context, path);
@@ -306,7 +311,7 @@ class Compaction {
     const reader = new BatchReader(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
     while (yield* this.#fill(reader)) {
       while (reader.next()) {
-        // The steps of a large batch take long each.
+        // Each step of a large batch takes long.
         const { batch } = reader;
         yield;
         yield* outcomeOf(filter.begin(batch));

@@ -14,11 +14,11 @@ import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 export interface CompactionPlan {
   /** Everything below was compacted before. */
   readonly firstDirtyOffset: number;
-  /** Nothing from here on may be compacted yet: the beginning of a segment. */
+  /** The base offset of the first segment that may not be compacted yet. */
   readonly firstUncleanableOffset: number;
   readonly cleanBytes: number;
   readonly dirtyBytes: number;
-  /** `max.compaction.lag.ms` has passed for something that is dirty. */
+  /** `max.compaction.lag.ms` has passed for some dirty data. */
   readonly isOverdue: boolean;
 }
 
@@ -28,7 +28,7 @@ export function dirtyRatio(plan: CompactionPlan): number {
   return total === 0 ? 0 : plan.dirtyBytes / total;
 }
 
-/** True when there is something to compact and it is enough or has waited long enough. */
+/** True when there is dirty data, and there is enough of it or it has waited long enough. */
 export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
   if (plan.dirtyBytes === 0) return false;
   return plan.isOverdue || dirtyRatio(plan) > config.minCleanableDirtyRatio;
@@ -61,7 +61,7 @@ export async function planCompaction(log: PartitionLog, nowMs: number): Promise<
   return { firstDirtyOffset, firstUncleanableOffset, cleanBytes, dirtyBytes, isOverdue };
 }
 
-/** True when the first batch of a segment is older than `limitMs`, so that it waits too long. Throws DiskError. */
+/** True when the first batch of a segment is older than `limitMs`, so that compaction is overdue. Throws DiskError. */
 function beganBefore(segment: Segment, limitMs: number): boolean {
   if (limitMs <= 0 || segment.sizeBytes === 0) return false;
   const firstMs = firstTimestampOf(segment);

@@ -1,4 +1,4 @@
-/** Compacts the logs of a node: those with the largest part that is dirty first, and one at a time. */
+/** Compacts the logs of a node one at a time, the highest dirty ratio first. */
 
 import { ByteQuota } from "../../core/work/byte_quota.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -16,7 +16,7 @@ import { COMPACTION } from "./retained_batch.ts";
 export interface CompactionRunnerSettings {
   /** `log.cleaner.enable`; true by default. */
   readonly isEnabled?: boolean;
-  /** `log.cleaner.backoff.ms`: the rest when there is nothing to do; 15 s by default. */
+  /** `log.cleaner.backoff.ms`: the pause when there is nothing to do; 15 s by default. */
   readonly backoffMs?: number;
   /** `log.cleaner.dedupe.buffer.size`: the most memory for the map of keys; 128 MiB by default. */
   readonly mapBytes?: number;
@@ -36,14 +36,14 @@ export interface CompactionTotals {
   recordsRead: number;
   recordsKept: number;
   lastPassMs: number;
-  /** Of the log that is the dirtiest, as of the last look; from 0 to 1. */
+  /** The dirty ratio of the dirtiest log at the last check; from 0 to 1. */
   maxDirtyRatio: number;
 }
 
 /** How much of a log is compacted. */
 export interface CompactionState {
   readonly firstDirtyOffset: number;
-  /** The bytes that may be compacted and were not. */
+  /** The compactable bytes that have not been compacted yet. */
   readonly cleanableBytes: number;
   /** The dirty fraction of the compactable data, from 0 to 1. */
   readonly dirtyRatio: number;
@@ -76,10 +76,10 @@ export class CompactionRunner {
   readonly #directories: readonly LogDirectory[];
   /** Logs that are damaged, with their counts of repairs: they are left alone until the next repair or start. */
   readonly #uncleanable = new Map<PartitionLog, number>();
-  /** Logs that found no room on their disk, or could open no file, when they were last compacted. */
+  /** Logs whose last compaction found the disk full or could not open a file. */
   readonly #short = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
-  /** Whether as much is dirty again as was cleaned last: compaction must keep up with the producers. */
+  /** Whether the new dirty data is as large as the data cleaned last: compaction must keep up with the producers. */
   #isUrgent = false;
   #running: Promise<void> | null = null;
   #isStopped = false;

@@ -80,12 +80,12 @@ export class KeyHash {
   }
 }
 
-/** Four bytes, the lowest first. */
+/** Reads four bytes, little-endian. */
 function word(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 
-/** The same of bytes that end at `to`, where a 1 and then zeros follow. */
+/** Like `word`, for bytes that end at `to` and are padded with a 1 and then zeros. */
 function paddedWord(bytes: Uint8Array, at: number, to: number): number {
   if (at + 4 <= to) return word(bytes, at);
   let value = 0;

@@ -5,7 +5,7 @@
 
 import { HASH_WORDS, type KeyHash } from "./key_hash.ts";
 
-/** The words of a slot: the hash, then the offset in two. */
+/** The words of a slot: the hash, then two words for the offset. */
 const SLOT_WORDS = HASH_WORDS + 2;
 const SLOT_BYTES = SLOT_WORDS * 4;
 /** How full the table gets when memory does not matter: more is slower. */
@@ -16,7 +16,7 @@ const MAX_SLOTS = Math.floor(0x7fffffff / SLOT_BYTES);
 const TWO_TO_32 = 4294967296;
 
 export interface OffsetMapSize {
-  /** How many records there are, of which each may have another key. */
+  /** The number of records; each may have a different key. */
   readonly records: number;
   /** The most bytes that the table may take. */
   readonly budgetBytes: number;
@@ -57,7 +57,7 @@ export class OffsetMap {
   }
 
   /**
-   * Notes that the last record with a key so far is at `offset`; the key are the bytes from `from` up to `to`. False
+   * Records that the last record with a key so far is at `offset`; the key is the bytes from `from` up to `to`. False
    * when there is no room for another key.
    */
   put(bytes: Uint8Array, from: number, to: number, offset: number): boolean {
@@ -72,7 +72,7 @@ export class OffsetMap {
       words[at + 2] = h2;
       words[at + 3] = h3;
     }
-    // One more, so that zeros are a free slot.
+    // Stores offset + 1, so that zeros mean a free slot.
     words[at + 4] = offset + 1;
     words[at + 5] = (offset + 1) / TWO_TO_32;
     this.latestOffset = offset;
@@ -86,7 +86,7 @@ export class OffsetMap {
     return (words[at + 4]! >>> 0) + words[at + 5]! * TWO_TO_32 - 1;
   }
 
-  /** Where the slot begins that holds a key, or the free one where it belongs. */
+  /** The start of the slot that holds a key, or of the free slot where the key belongs. */
   #find(bytes: Uint8Array, from: number, to: number): number {
     const hash = this.#hash;
     hash.update(bytes, from, to);

@@ -49,7 +49,7 @@ export class BatchFilter {
   recordsRead = 0;
   recordsKept = 0;
   readonly #rules: RetentionRules;
-  /** Producers of which a batch of a transaction was kept since their last marker. */
+  /** Producers with a retained transactional batch since their last marker. */
   readonly #inTxn = new Set<Long>();
   #batch = new BatchView(new Uint8Array(0));
   /** The retained batch, when that needed no check of the records; undefined otherwise. */
@@ -65,7 +65,7 @@ export class BatchFilter {
     this.#rules = rules;
   }
 
-  /** Takes up a batch, which must stay in memory until {@link finish}. */
+  /** Starts on a batch, which must stay in memory until {@link finish}. */
   begin(batch: BatchView): void | Promise<void> {
     this.#batch = batch;
     this.#cursor = null;
@@ -144,7 +144,10 @@ export class BatchFilter {
     return true;
   }
 
-  /** The retained part of the batch: the batch itself, another one that is valid until the next is checked, or null. */
+  /**
+   * The retained part of the batch: the batch itself, a new batch that is valid until the next batch is checked, or
+   * null.
+   */
   finish(): BatchView | null | Promise<BatchView> {
     const { isTransactional, isControl, producerId } = this.#batch;
     const kept = this.#finish();
@@ -177,8 +180,8 @@ export class BatchFilter {
   }
 
   /**
-   * The batch with only those of its records that stay, which keep their bytes: they are relative to the first offset
-   * and the base timestamp of the batch, and those stay. In memory that the next batch uses again.
+   * The batch with only its retained records. Their bytes are unchanged, because they are relative to the batch's first
+   * offset and base timestamp, which do not change. The next batch reuses the memory.
    */
   #withKept(batch: BatchView, payload: Uint8Array): BatchView | Promise<BatchView> {
     const kept = this.#kept;
@@ -192,7 +195,7 @@ export class BatchFilter {
     });
   }
 
-  /** Writes the header of `batch` before those of its records that stay. */
+  /** Writes the header of `batch` in front of its retained records. */
   #finishKept(batch: BatchView, bytes: Uint8Array<ArrayBuffer>): BatchView {
     const kept = this.#kept;
     bytes.set(batch.bytes.subarray(batch.at, batch.at + BATCH_HEADER_BYTES));
@@ -211,9 +214,9 @@ export class BatchFilter {
   }
 
   /**
-   * What must stay of the first batch of a leader epoch, and of the last one of a segment. Replicas that copy the log later
-   * would otherwise not know where the epoch begins, and could not tell others where their logs diverge (KIP-101); and
-   * removed records would look like lost ones.
+   * The part that must be kept of the first batch of a leader epoch, and of the last batch of a segment. Otherwise
+   * replicas that copy the log later would not know where the epoch begins, and could not tell others where their logs
+   * diverge (KIP-101). Also, removed records would look like lost ones.
    */
   static placeOf(batch: BatchView): BatchView {
     if (batch.recordsCount === 0 && batch.producerId < 0) return batch;
@@ -229,8 +232,8 @@ export class BatchFilter {
   }
 
   /**
-   * A marker stays while batches of its transaction do, even without records: Kafka would take them for an open one. After
-   * that it stays for `delete.retention.ms`.
+   * A marker stays as long as batches of its transaction stay, even empty ones: otherwise Kafka would treat the
+   * transaction as open. After that the marker stays for `delete.retention.ms`.
    */
   #judgeControl(batch: BatchView): BatchView | null {
     const { producers, nowMs, deleteRetentionMs } = this.#rules;
@@ -247,7 +250,7 @@ export class BatchFilter {
     return fences ? withoutRecords(batch) : null;
   }
 
-  /** Records are written relative to the horizon once there is one, so that all of them change. */
+  /** Once there is a delete horizon, records are written relative to it, so all of them change. */
   #beginRewrite(deleteHorizonMs: number) {
     const cursor = new RecordCursor(this.#batch, { payload: this.#cursor!.payload });
     this.#kept.rewind();
@@ -304,26 +307,26 @@ class KeptRecords {
     this.#rangeWords += 2;
   }
 
-  /** Asks {@link holds} from the first record on. */
+  /** Resets {@link holds} to the first record. */
   rewind(): void {
     this.#readAt = 0;
   }
 
-  /** True when the record that begins at `from`, behind the one that was last asked for, stays. */
+  /** True when the record that begins at `from` is retained. It must come after the record of the previous call. */
   holds(from: number): boolean {
     const ranges = this.#ranges;
     while (this.#readAt < this.#rangeWords && ranges[this.#readAt + 1]! <= from) this.#readAt += 2;
     return this.#readAt < this.#rangeWords && ranges[this.#readAt]! <= from;
   }
 
-  /** How many bytes they take. */
+  /** The size of the retained records in bytes. */
   get sizeBytes(): number {
     let bytes = 0;
     for (let at = 0; at < this.#rangeWords; at += 2) bytes += this.#ranges[at + 1]! - this.#ranges[at]!;
     return bytes;
   }
 
-  /** Copies them from `payload` into `target`, from `at` on. */
+  /** Copies the retained records from `payload` into `target`, starting at `at`. */
   copyTo(target: Uint8Array, at: number, payload: Uint8Array): void {
     for (let range = 0; range < this.#rangeWords; range += 2) {
       const part = payload.subarray(this.#ranges[range]!, this.#ranges[range + 1]!);
@@ -333,7 +336,7 @@ class KeptRecords {
   }
 }
 
-/** The time from which the tombstones in a batch may go; undefined when none was set. */
+/** The time from which the tombstones in a batch may be removed; undefined when none was set. */
 function horizonOf(batch: BatchView): number | undefined {
   return batch.hasDeleteHorizon ? Number(batch.baseTimestamp) : undefined;
 }
@@ -351,7 +354,7 @@ function withoutRecords(batch: BatchView): BatchView {
   return batch.recordsCount === 0 ? batch : new BatchView(emptyBatchOf(batch));
 }
 
-/** A marker that may go from `deleteHorizonMs` on. */
+/** A marker that may be removed from `deleteHorizonMs` on. */
 function withHorizon(batch: BatchView, deleteHorizonMs: number): BatchView {
   const builder = new BatchBuilder(optionsOf(batch, deleteHorizonMs));
   const cursor = new RecordCursor(batch);
@@ -360,7 +363,7 @@ function withHorizon(batch: BatchView, deleteHorizonMs: number): BatchView {
   return new BatchView(builder.build());
 }
 
-/** The header of `batch`, with a time from which its tombstones or its marker may go. */
+/** The header of `batch`, with the time from which its tombstones or its marker may be removed. */
 function optionsOf(batch: BatchView, deleteHorizonMs: number): BatchOptions {
   return { ...headerOf(batch), compression: compressionOf(batch), deleteHorizonMs };
 }

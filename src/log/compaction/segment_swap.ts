@@ -1,7 +1,8 @@
 /**
- * Puts compacted segments in the place of their originals so that a crash at any moment leaves either. The compacted
- * one is written as `.cleaned`; renamed to `.swap` once it is durable, from when on it counts; then the originals go
- * and it gets its name. What a crash leaves is finished when the log is opened: `.cleaned` is dropped, `.swap` wins.
+ * Replaces segments with their compacted copy, so that a crash at any moment leaves either the originals or the copy.
+ * The copy is written as `.cleaned`. Once durable, it is renamed to `.swap`, and from then on it is the valid version.
+ * Then the originals are deleted and the copy gets its final name. Opening the log finishes an interrupted swap:
+ * `.cleaned` is dropped, `.swap` wins.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -22,9 +23,9 @@ import { Segment } from "../segments/segment.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
 
 /**
- * Replaces `old` by `compacted`, which is complete under its `.cleaned` name. False, with nothing changed, when the
- * log was cut or closed meanwhile. Throws DiskError: then either nothing has changed, or the log is offline and its
- * next opening finishes the swap.
+ * Replaces `old` with `compacted`, which is complete under its `.cleaned` name. False, with nothing changed, when the
+ * log was truncated or closed meanwhile. Throws DiskError: then either nothing has changed, or the log is offline and
+ * the swap is finished when it is next opened.
  */
 export async function swapSegments(
   log: PartitionLog,
@@ -43,7 +44,7 @@ export async function swapSegments(
 
 const RETRY_MS = 1_000;
 
-/** The exchange up to where it cannot be taken back any more. */
+/** Performs the swap up to the point where it can no longer be undone. */
 async function exchange(
   log: PartitionLog,
   old: readonly Segment[],
@@ -55,7 +56,8 @@ async function exchange(
   if (!isStillThere()) return false;
   compacted.rename(SWAP_SUFFIX);
   try {
-    // Some file systems make renames durable in another order: this one must be durable before the originals go.
+    // Some file systems make renames durable out of order: this rename must be durable before the originals are
+    // removed.
     await context.disk.syncDirectory(directory);
     if (isStillThere()) {
       log.replaceSegments(old, compacted);
@@ -72,7 +74,7 @@ async function exchange(
   return false;
 }
 
-/** Waits for a disk that is full, or for a file that can be opened. Throws DiskError. */
+/** Waits while the disk is full or no file can be opened. Throws DiskError. */
 async function syncInTime({ context: { disk, timers }, directory }: PartitionLog): Promise<void> {
   while (true) {
     try {
@@ -88,7 +90,7 @@ async function syncInTime({ context: { disk, timers }, directory }: PartitionLog
 async function takeBack(log: PartitionLog, compacted: Segment): Promise<void> {
   try {
     compacted.rename(CLEANED_SUFFIX);
-    // The file is removed piece by piece: after a power cut, what is left must not have the old name.
+    // The file is removed piece by piece: after a power cut, the remainder must not have the old name.
     await syncInTime(log);
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -103,9 +105,9 @@ async function finishExchange(
 ): Promise<void> {
   const { context, directory } = log;
   try {
-    // No segment begins there any more, so no recovery needs them.
+    // No segment begins at these offsets any more, so recovery does not need their snapshots.
     removeSnapshots(context, directory, old.slice(1).map((each) => each.baseOffset));
-    // Nor may the new name come before the old ones are gone: two segments would hold the same offsets.
+    // The new name must not appear before the old segments are gone either: two segments would hold the same offsets.
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
@@ -118,8 +120,8 @@ async function finishExchange(
 }
 
 /**
- * Finishes the swaps that a crash has interrupted in a log's directory, which holds files of these names. True when
- * there were any, so that the names are others now. Throws DiskError.
+ * Finishes the swaps that a crash interrupted in a log's directory, given the names of its files. True when there were
+ * any, so the names have changed. Throws DiskError.
  */
 export function* finishSwaps(
   context: LogContext,
@@ -151,8 +153,8 @@ export function* finishSwaps(
 }
 
 /**
- * The base offsets of the segments that are to take their places. Kafka also splits a segment in several, and until
- * the first of them is complete too the original counts.
+ * The base offsets of the swap segments that are ready to replace their originals. Kafka may also split a segment into
+ * several; the original stays valid until the first of them is complete too.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>
@@ -165,13 +167,13 @@ function removeSegmentFiles(context: LogContext, directory: string, baseOffset: 
   // The log itself is removed last: while it exists, the other files to remove exist too.
   for (const suffix of SEGMENT_FILE_SUFFIXES.toReversed()) {
     const path = offsetPath(directory, baseOffset, suffix);
-    // Its new name tells the check of the inventory that it went on purpose.
+    // The new name shows the inventory check that the file was deleted on purpose.
     if (suffix === LOG_SUFFIX) context.disk.rename(path, path + DELETED_SUFFIX);
     else context.disk.remove(path);
   }
 }
 
-/** The offset behind the last batch of a `.swap` file; one behind its base when it is empty. */
+/** The offset after the last batch of a `.swap` file; its base offset + 1 when it is empty. */
 function* endOfSwap(context: LogContext, directory: string, baseOffset: number): Steps<number> {
   const { disk } = context;
   const path = offsetPath(directory, baseOffset, LOG_SUFFIX) + SWAP_SUFFIX;

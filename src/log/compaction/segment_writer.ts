@@ -28,7 +28,7 @@ export class SegmentWriter {
   #buffered = 0;
   #unsynced = 0;
   #hasBegun = false;
-  /** Where the next batch comes to lie. */
+  /** The file position of the next batch. */
   #position = 0;
 
   /** Nothing is written before {@link begin}. */
@@ -44,7 +44,7 @@ export class SegmentWriter {
     return this.#segment.abortedTxns!;
   }
 
-  /** True while all batches are as they were in the segment that is copied, and no file was made. */
+  /** True while all batches are unchanged from the source segment, and no file has been created. */
   get isUnchanged(): boolean {
     return !this.#hasBegun;
   }
@@ -53,7 +53,7 @@ export class SegmentWriter {
   *begin(source: Segment | null): Steps<void> {
     this.#hasBegun = true;
     const segment = this.#segment;
-    // It may be left from an attempt that failed.
+    // The file may be left over from a failed attempt.
     if (segment.file().size > 0) segment.file().truncate(0);
     for (let at = 0; at < this.#position; at = segment.sizeBytes) {
       assert(source !== null, "what was kept is in the segment that is copied");

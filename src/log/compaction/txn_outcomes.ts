@@ -1,7 +1,7 @@
 /**
- * The results of the transactions in a part of a log, from their markers. Records of aborted transactions do not
- * count: they replace no earlier value of their key, and are removed at once. A marker that a crash may still remove,
- * so that the transaction could end differently, does not count either.
+ * The outcomes of the transactions in a part of a log, from their markers. Records of aborted transactions replace no
+ * earlier value of their key, and are removed at once. A marker that a crash may still remove is ignored, because the
+ * transaction could then end differently.
  */
 
 import { addTo, partitionPoint } from "../../core/collections/lists.ts";
@@ -38,7 +38,7 @@ export class TxnOutcomes {
       const { offsets } = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
       const from = offsets.positionFor(offset);
       const reader = new BatchReader(log, segment, { from, windowBytes: WINDOW_BYTES });
-      // Damage is for those to report who need the batches.
+      // Damage is not reported here, but by the code that needs the batches.
       while (yield* waitFor(reader.fill())) {
         while (reader.next()) {
           if (reader.batch.lastOffset < end) outcomes.#note(reader.batch);
@@ -62,17 +62,17 @@ export class TxnOutcomes {
     return this.#markerOf(batch)?.aborted === true;
   }
 
-  /** True when `batch` belongs to a transaction of which it is not certain how it ended. */
+  /** True when `batch` belongs to a transaction whose outcome is not certain. */
   isUndecided(batch: BatchView): boolean {
     return this.#isOfTxn(batch) && this.#markerOf(batch) === undefined;
   }
 
-  /** What lies before the markers that were read was judged by an earlier pass. */
+  /** An earlier pass has handled the batches before the markers that were read. */
   #isOfTxn(batch: BatchView): boolean {
     return batch.isTransactional && !batch.isControl && batch.lastOffset >= this.#from;
   }
 
-  /** The first marker of the batch's producer behind the batch. */
+  /** The first marker of the batch's producer after the batch. */
   #markerOf(batch: BatchView): Marker | undefined {
     const markers = this.#isOfTxn(batch) ? this.#markers.get(batch.producerId) : undefined;
     if (markers === undefined) return undefined;

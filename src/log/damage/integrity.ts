@@ -12,13 +12,13 @@ export interface OffsetRange {
 export const DAMAGE_KINDS = [
   /** A whole segment that has to be checked. */
   "suspect",
-  /** The same for a segment whose file is shorter than it was, or was removed. */
+  /** Like "suspect", for a segment whose file has become shorter or was removed. */
   "shortened",
-  /** The check found no sound batch for these offsets. */
+  /** The check found no valid batch for these offsets. */
   "missing",
-  /** The batches are sound again, but the state of producers and transactions is not rebuilt yet. */
+  /** The batches are valid again, but the state of producers and transactions is not rebuilt yet. */
   "repaired",
-  /** No replica has these records. Readers pass over them; they are reported until an operator accepts the loss. */
+  /** No replica has these records. Readers skip them; they are reported until an operator accepts the loss. */
   "lost",
   /** The same after that. */
   "accepted",
@@ -53,7 +53,7 @@ export function isUnreadable({ kind }: DamagedRange): boolean {
   return kind === "suspect" || kind === "shortened" || kind === "missing";
 }
 
-/** Whether operators are told of a range. */
+/** Whether a range is reported to operators. */
 export function isReported(range: DamagedRange): boolean {
   return isUnreadable(range) || range.kind === "lost";
 }
@@ -86,7 +86,7 @@ export class LogIntegrity implements SavedDamage {
       this.#ranges.some((range) => isUnreadable(range) || range.kind === "repaired");
   }
 
-  /** The first range that cannot be read and ends behind `offset`. */
+  /** The first unreadable range that ends after `offset`. */
   unreadableFrom(offset: number): DamagedRange | undefined {
     return this.#ranges.find((range) => range.to > offset && isUnreadable(range));
   }
@@ -96,7 +96,7 @@ export class LogIntegrity implements SavedDamage {
     return this.#ranges.filter((range) => kinds.includes(range.kind) && overlaps(range, span));
   }
 
-  /** Whether records within `span` were given up, so that a gap there is no news. */
+  /** Whether records within `span` were given up, so that a gap there is expected. */
   hasGivenUp(span: OffsetRange): boolean {
     return this.#ranges.length > 0 && this.within(span, "lost", "accepted").length > 0;
   }
@@ -127,7 +127,7 @@ export class LogIntegrity implements SavedDamage {
     ).sort((a, b) => a.from - b.from);
   }
 
-  /** The log was truncated at `offset`; it should have had records up to `expectedEnd`, which is 0 as a rule. */
+  /** The log was truncated at `offset`; it should have had records up to `expectedEnd`, which is usually 0. */
   onTruncated(offset: number, expectedEnd: number): void {
     this.remove({ from: offset, to: Infinity }, ...DAMAGE_KINDS);
     this.expectedEnd = expectedEnd;

@@ -1,12 +1,12 @@
 /**
- * The inventory of a log: a file beside its segments that lists the closed ones with their sizes, and the known damage.
- * A start compares it with the directory, and so notices missing records without reading any. It also has the checksums
- * of the indexes of aborted transactions. A log with one segment, no damage and no such index has none. Kafka ignores
- * the file.
+ * The inventory of a log: a file beside its segments that lists the closed segments with their sizes, and the known
+ * damage. At startup it is compared with the directory, which reveals missing records without reading any. It also has
+ * the checksums of the indexes of aborted transactions. A log with one segment, no damage and no such index has no
+ * inventory. Kafka ignores the file.
  *
- * It never promises more than a crash can leave. A segment is added when it is durable. A truncation saves the file
- * before it cuts. Retention and compaction rename a segment to `.deleted`, which records their decision, and remove
- * that file only after the inventory is saved without it.
+ * The inventory never lists more than would survive a crash. A segment is added when it is durable. A truncation saves
+ * the inventory before it truncates. Retention and compaction rename a segment to `.deleted`, which records their
+ * decision, and remove that file only after the inventory is saved without the segment.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -21,11 +21,13 @@ import { DAMAGE_KINDS, type DamagedRange, type SavedDamage } from "./integrity.t
 
 /** The content of an inventory. */
 export interface Holdings extends SavedDamage {
-  /** Ascending. Each ends where the next one begins, the last where `open` does. */
+  /** Ascending. Each segment ends where the next begins; the last ends where `open` begins. */
   readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
-  /** The segment behind them, and the log end offset when the file was saved; that part may not be durable. */
+  /**
+   * The segment after the closed ones, and the log end offset when the file was saved; that part may not be durable.
+   */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
-  /** The segments with aborted transactions. The checksum for the open one is that of the last clean stop. */
+  /** The segments with aborted transactions. The open segment's checksum is from the last clean stop. */
   readonly aborted: readonly { readonly baseOffset: number; readonly crc: number }[];
 }
 
@@ -101,7 +103,7 @@ export class Inventory {
     return (this.#writes ??= new SharedRuns(() => this.#write())).run();
   }
 
-  /** The same for a log to which nothing is appended any more. */
+  /** Like `save`, for a log that gets no more appends. */
   close(): Promise<void> {
     this.#isClosing = true;
     return this.save();

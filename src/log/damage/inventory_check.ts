@@ -7,7 +7,7 @@ import type { Holdings } from "./inventory.ts";
 
 /** The facts about a log's directory. */
 export interface FoundFiles {
-  /** The names of its files, and the size of one. */
+  /** The names of the directory's files, and a function for a file's size. */
   readonly names: readonly string[];
   readonly sizeOf: (name: string) => number;
   /** From the checkpoint files. */
@@ -23,7 +23,7 @@ export interface InventoryFindings {
   /** The base offsets of the missing segments. Each needs an empty file, which a repair fills. */
   readonly absent: readonly number[];
   readonly damage: readonly (DamagedRange & { readonly reason: string })[];
-  /** The segments below it are durable with their indexes. */
+  /** The segments below this offset are durable, with their indexes. */
   readonly settledOffset: number;
   /** The log must reach this offset. */
   readonly endOffset: number;

@@ -1,6 +1,6 @@
 /**
- * A batch without records that takes the offsets of lost ones, like those that compaction leaves. Consumers and
- * followers pass over it, so the offsets are never given to other records.
+ * A batch without records that occupies the offsets of lost records, like the empty batches that compaction leaves.
+ * Consumers and followers skip it, so the offsets are never given to other records.
  */
 
 import { type BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";

@@ -1,6 +1,6 @@
 /**
- * Scrubbing: reads and verifies the closed segments of a data directory in the background, one after the other, so
- * that damage is found while other replicas still have a copy. A file keeps its place over a restart.
+ * Scrubbing: reads and verifies the closed segments of a data directory in the background, one after the other, so that
+ * damage is found while other replicas still have a copy. A file stores the position across restarts.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -21,7 +21,7 @@ const MIN_BYTES_PER_MS = 4096;
 /** The shortest pause within a segment. */
 const PAUSE_MS = 100;
 
-/** The longest time between two looks at the logs. */
+/** The longest time between two checks of the logs. */
 const MAX_REST_MS = 60_000;
 
 /** The last checked segment. */
@@ -31,7 +31,7 @@ interface Position {
 }
 
 export interface ScrubOptions {
-  /** `log.scrub.interval.ms`: the time for all segments. */
+  /** `log.scrub.interval.ms`: the time for one pass over all segments. */
   readonly intervalMs: number;
   readonly isStopped: () => boolean;
 }
@@ -137,7 +137,7 @@ function decodePosition(bytes: Uint8Array | null): Position {
   return { log, baseOffset: Number(baseOffset) };
 }
 
-/** All closed segments once, by the names of their logs and their offsets, beginning behind `last`. */
+/** Yields each closed segment once, ordered by log name and offset, starting after `last`. */
 function* segmentsAfter(logs: readonly PartitionLog[], last: Position) {
   const sorted = logs.toSorted((a, b) => a.name < b.name ? -1 : 1);
   for (const isBehind of [true, false]) {

@@ -1,4 +1,4 @@
-/** Reads a whole segment, verifies every batch, and tells where it is damaged. Changes nothing. */
+/** Reads a whole segment, verifies every batch, and reports where it is damaged. Changes nothing. */
 
 import type { Steps } from "../../core/work/steps.ts";
 import { firstOffsetOf, MisplacedBatches } from "../segments/batch_order.ts";
@@ -8,19 +8,19 @@ import type { Segment } from "../segments/segment.ts";
 import { type OffsetRange, rangeText } from "./integrity.ts";
 import { isPlaceholder } from "./placeholder.ts";
 
-/** The fault of batches whose checksums hold, in a place where other offsets are missing. */
+/** The fault of batches with valid checksums that lie where other offsets are missing. */
 export const WRONG_OFFSET = "a wrong offset";
 
-/** A place between two sound batches, or at an end of the segment, where offsets or batches are not in order. */
+/** A place between two valid batches, or at either end of the segment, where offsets or batches are not in order. */
 export interface Gap extends OffsetRange {
   /** The bytes in this place. */
   readonly position: number;
   readonly endPosition: number;
-  /** Why these bytes are damaged; null when there are none, as after a compaction. */
+  /** Why these bytes are damaged; null when the gap has no bytes, as after a compaction. */
   readonly fault: string | null;
 }
 
-/** Consecutive batches with the same leader epoch, which the log has recorded otherwise. */
+/** Consecutive batches with the same leader epoch, for which the log has recorded a different epoch. */
 export interface OddEpoch extends OffsetRange {
   readonly epoch: number;
   /** Where the first one begins. */

@@ -1,6 +1,6 @@
 /**
- * Repairs the damaged segments of a log. Each is checked, then written again with its sound batches and with copies of
- * the missing ones, and swapped in like a compacted segment. So nothing sound is removed before its replacement is
+ * Repairs the damaged segments of a log. Each segment is checked, rewritten with its valid batches and with copies of
+ * the missing ones, and swapped in like a compacted segment. So no valid data is removed before its replacement is
  * durable. The damaged bytes are kept in a `.cut` file.
  */
 
@@ -18,13 +18,13 @@ import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
 import { placeholderFor } from "./placeholder.ts";
 import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
 
-/** The answer for the first offsets of a range, up to `to`. */
+/** The lookup result for the first offsets of a range, up to `to`. */
 export type Copy =
   /** Verified batches of this log. There are none where compaction has removed the records. */
   | { readonly kind: "found"; readonly to: number; readonly batches: Uint8Array; readonly origin: string }
   /** No copy exists. */
   | { readonly kind: "lost"; readonly to: number }
-  /** A copy may exist, but cannot be had now. */
+  /** A copy may exist, but is unavailable now. */
   | { readonly kind: "unknown"; readonly to: number };
 
 /** Looks for copies of the batches in a range. */
@@ -74,7 +74,7 @@ function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRang
     .filter(({ from, to }) => from < to);
 }
 
-/** Whether the source knows about any of these offsets, so that writing the segment again is worth its cost. */
+/** Whether the source knows about any of these offsets, so that rewriting the segment is worth the cost. */
 async function hasNews(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
   for (const { from, to } of ranges) {
     for (let offset = from; offset < to;) {
@@ -95,7 +95,7 @@ class SegmentRepair {
   readonly #truncations: number;
   /** The ranges that have got their batches or a placeholder. */
   readonly #filled: (OffsetRange & { readonly origin: string | null })[] = [];
-  /** The leader epochs of copied batches that the log has recorded otherwise. */
+  /** The leader epochs of copied batches for which the log has recorded a different epoch. */
   readonly #epochs: (OffsetRange & { readonly epoch: number })[] = [];
   #unsyncedBytes = 0;
 
@@ -142,7 +142,7 @@ class SegmentRepair {
     }
   }
 
-  /** Batches whose checksums hold are replaced by copies only. Without any, readers pass over them. */
+  /** Batches with valid checksums are replaced only by copies. Without a copy, readers skip them. */
   async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
     if (fault !== WRONG_OFFSET) return false;
     const copy = await this.#source({ from, to });
@@ -164,7 +164,7 @@ class SegmentRepair {
       isShortened && (gap.to === span.to || !log.config.cleanupCompact);
     const { gaps, oddEpochs, placeholders } = yield* checkSegment(log, this.#old, { isWanted });
     for (const odd of oddEpochs) yield* this.#correctEpoch(odd);
-    // Where the batches are sound, a wrong index has misled a read.
+    // If the batches are valid, the read failed because of a corrupt index.
     if (gaps.length === 0) yield log.segments.rebuildIndexes(this.#old, log.config.indexIntervalBytes);
     const known = integrity.within(span, "missing");
     const lost = integrity.within(span, "lost");
@@ -172,7 +172,7 @@ class SegmentRepair {
     integrity.add({ ...span, kind: "repaired" });
     // An operator has put the file back.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
-    // A crash came between an earlier repair and its record.
+    // A crash happened after an earlier repair, before the repair was recorded.
     for (const range of placeholders) {
       if (range.to > log.logStartOffset && known.some((one) => overlaps(one, range))) log.noteLost(range);
     }
@@ -188,7 +188,10 @@ class SegmentRepair {
     return gaps;
   }
 
-  /** No checksum covers an epoch. One odd batch is wrong itself; several show that the log's record is wrong. */
+  /**
+   * No checksum covers an epoch. If one batch differs, the batch is wrong; if several differ, the log's recorded epoch
+   * is wrong.
+   */
   *#correctEpoch(odd: OddEpoch): Steps<void> {
     const log = this.#log;
     log.integrity.repairs++;
@@ -207,7 +210,7 @@ class SegmentRepair {
 
   *#write(repaired: Segment, gaps: readonly Gap[]): Steps<void> {
     const log = this.#log;
-    // It may be left from an attempt that failed.
+    // The file may be left over from a failed attempt.
     if (repaired.file().size > 0) repaired.file().truncate(0);
     let position = 0;
     for (const gap of gaps) {
@@ -219,7 +222,7 @@ class SegmentRepair {
     yield* rebuildIndexes(repaired, log.config.indexIntervalBytes, this.#span.to);
     repaired.abortedTxns = this.#old.abortedTxns;
     repaired.seal();
-    // Bytes that have only passed through are verified by their next reader.
+    // Bytes that were only copied are verified by their next reader.
     repaired.writtenFrom = repaired.sizeBytes;
     const damaged = gaps.filter(({ position, endPosition }) => position < endPosition);
     if (damaged.length === 0) return;
@@ -271,7 +274,10 @@ class SegmentRepair {
     }
   }
 
-  /** One for each leader epoch, so that followers learn the same epochs, as far as the offsets of a segment reach. */
+  /**
+   * Adds one placeholder per leader epoch, so that followers learn the same epochs, within the offset range of a
+   * segment.
+   */
   *#addPlaceholders(repaired: Segment, range: OffsetRange): Steps<void> {
     const { epochs } = this.#log;
     const end = Math.min(range.to, repaired.baseOffset + MAX_RELATIVE_OFFSET);
@@ -312,7 +318,7 @@ class SegmentRepair {
       if (origin === null) log.noteLost(range);
       else this.#report("repaired", `copied ${rangeText(range)} from ${origin}`);
     }
-    // The rest of a range that begins before the log does.
+    // Removes the rest of a range that begins before the log start offset.
     integrity.onDeleted(log.logStartOffset);
     await log.saveInventory();
   }

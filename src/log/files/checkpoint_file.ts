@@ -15,7 +15,7 @@ export function encodeCheckpoint(entries: readonly string[]): Uint8Array {
 }
 
 /**
- * The entries in the content of a checkpoint file, split at spaces. Throws {@link DecodeError}. Kafka makes its
+ * The entries in the content of a checkpoint file, split at spaces. Throws {@link DecodeError}. Kafka creates its
  * checkpoint files empty, before there is anything to write.
  */
 export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): string[][] {

@@ -29,12 +29,12 @@ export type DirectoryMark =
 
 const LONGEST_NAME = 255;
 
-/** What the names of marked directories are unique by. */
+/** The id that makes the name of a marked directory unique. */
 export function uniqueId(random: Pick<Random, "bytes">): string {
   return toHex(random.bytes(16));
 }
 
-/** The name of a marked directory, as Kafka forms it: `TOPIC-PARTITION.ID-MARK`, with a long topic cut. */
+/** The name of a marked directory, as Kafka forms it: `TOPIC-PARTITION.ID-MARK`, with a long topic name truncated. */
 export function markedName({ topic, partition }: TopicPartition, id: string, mark: DirectoryMark): string {
   const end = `-${partition}.${id}${mark}`;
   return topic.slice(0, LONGEST_NAME - end.length) + end;
@@ -45,12 +45,12 @@ export function isMarked(name: string, mark: DirectoryMark): boolean {
   return name.endsWith(mark) && /^.+\.[0-9a-f]{32}$/.test(name.slice(0, -mark.length));
 }
 
-/** Those of some logs' names that a directory may have had before it was marked as deleted or stray. */
+/** Those of the given log names that a directory may have had before it was marked as deleted or stray. */
 export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {
   if (!isMarked(marked, DELETE_DIRECTORY_SUFFIX) && !isMarked(marked, STRAY_DIRECTORY_SUFFIX)) return [];
   const name = marked.slice(0, marked.lastIndexOf("."));
   if (marked.length < LONGEST_NAME) return [name];
-  // The name of the topic was cut.
+  // The topic name was truncated.
   const dash = name.lastIndexOf("-");
   return [...names].filter((one) => one.startsWith(name.slice(0, dash)) && one.endsWith(name.slice(dash)));
 }
@@ -61,8 +61,8 @@ function isFileOfLog(name: string): boolean {
 }
 
 /**
- * The partition whose log is in the directory `name`; null when it is none. An empty directory is a log's when
- * `isKnown` says so: a crash may have taken the names of the files in it.
+ * The partition whose log is in the directory `name`; null when the directory is not a log. An empty directory counts
+ * as a log when `isKnown` says so: a crash may have lost its file entries.
  */
 export function partitionIn(
   disk: Disk,

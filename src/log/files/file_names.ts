@@ -7,7 +7,7 @@ export const OFFSET_INDEX_SUFFIX = ".index";
 export const TIME_INDEX_SUFFIX = ".timeindex";
 export const TXN_INDEX_SUFFIX = ".txnindex";
 export const SNAPSHOT_SUFFIX = ".snapshot";
-/** Put behind the names of a segment's files before they are removed. */
+/** Appended to the names of a segment's files before they are removed. */
 export const DELETED_SUFFIX = ".deleted";
 /** Segments that compaction is still writing. */
 export const CLEANED_SUFFIX = ".cleaned";
@@ -15,7 +15,7 @@ export const CLEANED_SUFFIX = ".cleaned";
 export const SWAP_SUFFIX = ".swap";
 /** Records that recovery has cut off a log. */
 export const CUT_SUFFIX = ".cut";
-/** Put behind the name of a partition's directory, with a unique id, before it is removed. */
+/** Appended to the name of a partition's directory, with a unique id, before the directory is removed. */
 export const DELETE_DIRECTORY_SUFFIX = "-delete";
 /** A replica that is being moved here from another data directory. */
 export const FUTURE_DIRECTORY_SUFFIX = "-future";
@@ -39,11 +39,11 @@ export const CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
 export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 /** Contains the epoch of the broker that uses the directory, and the boot id of the operating system. */
 export const RUNNING_MARKER = ".sluice_running";
-/** Beside the segments of a log: which ones it must have, and its known damage. */
+/** A file beside the segments of a log that lists the expected segments and the known damage. */
 export const INVENTORY = ".sluice_inventory";
 /** The segment of a data directory that was scrubbed last. */
 export const SCRUB_POSITION = ".sluice_scrubbed";
-/** Tells by how much the wall clock has jumped ahead lately. */
+/** Records how far the wall clock has recently jumped ahead. */
 export const RETENTION_CLOCK = ".sluice_retention_clock";
 
 /** `offset` in the 20 digits that segment files and snapshots are named with. */
@@ -86,5 +86,8 @@ export function parsePartitionDirectoryName(name: string): TopicPartition | null
 /** Marks the directory of a log that has moved to another data directory: this one can be removed. */
 export const MOVED_MARKER = ".moved";
 
-/** Marks the directory of a log with the name of an earlier one, while the checkpoint files may still refer to that. */
+/**
+ * Marks the directory of a log that reuses an earlier log's name, while the checkpoint files may still refer to the
+ * earlier log.
+ */
 export const NAMESAKE_MARKER = ".namesake";

@@ -1,6 +1,6 @@
 /**
  * The first offset of each leader epoch of a log (KIP-101, KIP-279), stored in `leader-epoch-checkpoint`. Followers
- * ask for it to find where their logs diverge from their leader's.
+ * request these offsets to find where their logs diverge from the leader's.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -41,8 +41,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Whether the file has other entries. With `logEndOffset`, epochs without records do not count: they are dropped when
-   * the log is opened.
+   * Whether the file's entries differ from the current ones. With `logEndOffset`, epochs without records do not count:
+   * they are dropped when the log is opened.
    */
   isUnsaved(logEndOffset = Infinity): boolean {
     const written = (entries: readonly EpochEntry[]) =>
@@ -69,8 +69,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Notes that `epoch` begins at `startOffset`. It replaces entries that contradict it: those of a later or the same
-   * epoch, or that begin at or behind that offset, unless the same epoch is already known to begin earlier.
+   * Records that `epoch` begins at `startOffset`, unless that epoch is already known to begin earlier. Replaces
+   * conflicting entries: those with the same or a later epoch, and those that begin at or after that offset.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, "an epoch and its start are not negative");
@@ -85,8 +85,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Learns the epoch of a batch that lies behind all others. Where epochs go back, as in a log that was given to another
-   * cluster, they cannot tell any more what lies before, which is forgotten.
+   * Records the epoch of a batch at the end of the log. If the epoch goes back, as in a log that was moved to another
+   * cluster, the earlier entries are no longer meaningful and are dropped.
    */
   learn(epoch: number, baseOffset: number): void {
     if (epoch < 0 || epoch === this.latestEpoch) return;
@@ -94,7 +94,7 @@ export class LeaderEpochCache {
     this.assign(epoch, baseOffset);
   }
 
-  /** Records the epoch of some batches inside the log, unless it is later than the epochs behind them. */
+  /** Records the epoch of some batches inside the log, unless it is later than the epochs that follow them. */
   correct({ epoch, from, to }: { readonly epoch: number; readonly from: number; readonly to: number }): void {
     const following = { epoch: this.epochAt(to), startOffset: to };
     const later = this.#entries.filter(({ startOffset }) => startOffset > to);
@@ -116,8 +116,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * The largest epoch at or below `requestedEpoch` that the log knows, and the offset behind its last record. The
-   * latest epoch ends where the log ends.
+   * The largest known epoch at or below `requestedEpoch`, and the offset after its last record. The latest epoch ends
+   * where the log ends.
    */
   endOffsetFor(requestedEpoch: number, logEndOffset: number): EpochEnd {
     const entries = this.#entries;
@@ -140,12 +140,12 @@ export class LeaderEpochCache {
     return -1;
   }
 
-  /** Drops what begins at or behind `endOffset`. */
+  /** Drops the epochs that begin at or after `endOffset`. */
   truncateFromEnd(endOffset: number): void {
     while ((this.#entries.at(-1)?.startOffset ?? -1) >= endOffset) this.#entries.pop();
   }
 
-  /** Drops what ends at or before `startOffset`; the epoch that holds it begins there now. */
+  /** Drops the epochs that end at or before `startOffset`; the epoch that contains this offset now begins there. */
   truncateFromStart(startOffset: number): void {
     const entries = this.#entries;
     let dropped = 0;

@@ -1,7 +1,7 @@
 /**
- * The disk for one log. The name of a deleted log is free at once, while its flush, truncation or compaction may
- * still wait for the disk. These must not continue in the files of the next log with that name. A log whose directory
- * is renamed for a while, because another log has its name, need not know.
+ * The disk for one log. The name of a deleted log is free at once, while its flush, truncation or compaction may still
+ * wait for the disk. These operations must not continue in the files of the next log with that name. If a log's
+ * directory is temporarily renamed because another log has its name, the log does not notice.
  */
 
 import {
@@ -14,7 +14,7 @@ import {
   type OpenOptions,
 } from "../../platform/disk.ts";
 
-/** A directory that a log knows by another name than it has. */
+/** A directory whose real name differs from the name that the log uses. */
 interface Alias {
   readonly known: string;
   readonly real: string;
@@ -53,7 +53,7 @@ export class LogDisk implements Disk {
     }
   }
 
-  /** Renames the directory that the log knows as `known`. Files that are open stay so. Throws DiskError. */
+  /** Renames the directory that the log knows as `known`. Open files stay open. Throws DiskError. */
   renameTo(known: string, real: string): void {
     this.#disk.rename(this.#real(known), real);
     this.keepAt(known, real);
@@ -64,7 +64,7 @@ export class LogDisk implements Disk {
     this.#alias = known === real ? null : { known, real };
   }
 
-  /** The path that the disk knows. */
+  /** The real path on the disk. */
   #real(path: string): string {
     const alias = this.#alias;
     if (alias === null || !path.startsWith(alias.known)) return path;

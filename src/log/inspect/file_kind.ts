@@ -31,7 +31,9 @@ export type FileKind =
   | "time-index"
   | "txn-index"
   | "producer-snapshot"
-  /** A snapshot of the metadata log (KIP-630), or what a node was formatted with: batches, as in a segment. */
+  /**
+   * A snapshot of the metadata log (KIP-630), or the records that a node was formatted with: batches, as in a segment.
+   */
   | "metadata-snapshot"
   /** Offsets by partition. */
   | "offset-checkpoint"
@@ -88,7 +90,7 @@ export function knownFile(path: string): KnownFile | null {
   return { path, kind: "metadata-snapshot", baseOffset: Number(snapshot[1]), partition };
 }
 
-/** Files that are being replaced or removed, and what recovery has cut off, carry a further suffix. */
+/** Files that are being replaced or removed, and data that recovery has cut off, have an extra suffix. */
 function withoutState(name: string): string {
   const cut = /^(.*)\.\d+\.cut$/.exec(name);
   if (cut !== null) return cut[1]!;

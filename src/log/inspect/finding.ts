@@ -8,14 +8,14 @@ export interface Finding {
   /** "note": a broker repairs it itself and nothing is lost. */
   readonly severity: "damage" | "note";
   readonly path: string;
-  /** In bytes; null where it says nothing. */
+  /** In bytes; null when a position does not apply. */
   readonly position: number | null;
   readonly message: string;
 }
 
 /** The counts of verified items so far. */
 export interface VerifyCounts {
-  /** Of the segments that are to be read. */
+  /** The total size of the segments to read. */
   totalBytes: number;
   bytes: number;
   partitions: number;

@@ -1,4 +1,4 @@
-/** Compares the indexes of a segment with its batches as these go by, in the order of both. */
+/** Compares the indexes of a segment with its batches, reading both in order. */
 
 import type { Long } from "../../core/bytes/long.ts";
 import type { BatchView } from "../../records/batch.ts";
@@ -15,7 +15,7 @@ export interface IndexCheck {
 /** Called with the number of a wrong entry and the reason. */
 export type OnWrongEntry = (entry: number, what: string) => void;
 
-/** Where a search begins: each entry is the position of a batch from whose start its offset can be found. */
+/** Checks the offset index: each entry must be the position of a batch from which a search finds the entry's offset. */
 export function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
   let next = 0;
   let lastOffset = -1;

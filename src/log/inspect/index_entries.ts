@@ -1,4 +1,4 @@
-/** The entries of index files, also of those that a broker has not closed or that are damaged. */
+/** Reads the entries of index files, including damaged files and files that a broker has not closed. */
 
 import type { Long } from "../../core/bytes/long.ts";
 import { ByteReader } from "../../core/bytes/bytes.ts";
@@ -33,9 +33,9 @@ export interface TxnIndexEntry {
 /** The entries of an index file. */
 export interface IndexEntries<Entry> {
   readonly entries: readonly Entry[];
-  /** The first damage; the entries behind it are left out. */
+  /** The first damage; the entries after it are omitted. */
   readonly damage: Damage | null;
-  /** Zeros at the end: room that a running broker, or one that has crashed, made for more entries. */
+  /** Zeros at the end: space that a running or crashed broker preallocated for more entries. */
   readonly unusedBytes: number;
 }
 
@@ -43,7 +43,7 @@ interface Layout<Entry> {
   readonly entryBytes: number;
   /** Throws DecodeError. */
   read(reader: ByteReader): Entry;
-  /** The fault of an entry, or null; `before` is the one before it. */
+  /** The fault of an entry, or null; `before` is the previous entry. */
   check(entry: Entry, before: Entry | undefined): string | null;
 }
 
@@ -68,7 +68,7 @@ function read<Entry>(bytes: Uint8Array, layout: Layout<Entry>): IndexEntries<Ent
   return { entries, unusedBytes, damage: null };
 }
 
-/** Where the zeros at the end begin, at the bounds of an entry. A lone entry of zeros is one. */
+/** Where the trailing zeros begin, aligned to an entry. A single all-zero entry counts as a real entry. */
 function usedBytes(bytes: Uint8Array, entryBytes: number): number {
   if (bytes.length <= entryBytes) return bytes.length;
   let end = bytes.length;
@@ -106,7 +106,7 @@ export function timeIndexEntries(bytes: Uint8Array, baseOffset: number): IndexEn
   });
 }
 
-/** Reads `.txnindex`, which ends where the file does: nothing makes room in it. */
+/** Reads `.txnindex`, whose entries fill the whole file: it is never preallocated. */
 export function txnIndexEntries(bytes: Uint8Array): IndexEntries<TxnIndexEntry> {
   return read(bytes, {
     entryBytes: TXN_INDEX_ENTRY_BYTES,

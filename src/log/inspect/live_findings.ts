@@ -5,7 +5,7 @@
 
 import { type Finding, VerifyReport } from "./finding.ts";
 
-/** How often something must be found. */
+/** How many times a problem must be found to count as confirmed. */
 const CONFIRMATIONS = 3;
 /** Longer than a broker takes to replace the files of a segment. */
 const PAUSE_MS = 300;

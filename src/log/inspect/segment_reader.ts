@@ -18,7 +18,7 @@ import {
 } from "../../records/batch.ts";
 import type { ReadableFile } from "./segment_files.ts";
 
-/** How much is read at a time; as much again is read ahead. */
+/** The size of one read; the same amount is read ahead. */
 const CHUNK_BYTES = 1024 * 1024;
 /** Larger batches are checked in parts and never held in memory as a whole. */
 const MAX_HELD_BYTES = 128 * 1024 * 1024;
@@ -55,7 +55,7 @@ export class SegmentReader {
   readonly #file: ReadableFile;
   readonly #to: number;
   readonly #onDamage: (damage: Damage) => void;
-  /** The first half has room for the piece of a batch that the chunk before ended with. */
+  /** The first half has room for the partial batch at the end of the previous chunk. */
   #window = new Uint8Array(2 * CHUNK_BYTES);
   #spare = new Uint8Array(2 * CHUNK_BYTES);
   /** The bytes of the window that are still to be taken. */
@@ -63,7 +63,7 @@ export class SegmentReader {
   #until = CHUNK_BYTES;
   /** The position in the file of the window's end. */
   #fileAt = 0;
-  /** A chunk on its way into the second half of the spare window. */
+  /** A chunk that is being read into the second half of the spare window. */
   #ahead: Promise<number> | null = null;
   #large: LargeBatch | null = null;
   /** Where large batches are held, one after the other. */
@@ -81,7 +81,7 @@ export class SegmentReader {
     return this.#fileAt;
   }
 
-  /** Moves to the next sound batch that was read already; false when more has to be read, or nothing is left. */
+  /** Moves to the next valid batch that is already buffered; false when more must be read, or nothing is left. */
   take(): boolean {
     if (this.#large !== null && this.#takeLarge(this.#large)) return true;
     while (!this.#stopped && this.#hasHeader()) {
@@ -131,7 +131,7 @@ export class SegmentReader {
     return false;
   }
 
-  /** Brings the next chunk behind what is held. */
+  /** Places the next chunk after the buffered bytes. */
   async #slide(held: number, position: number): Promise<boolean> {
     const read = await (this.#ahead ?? this.#readChunk(this.#fileAt));
     this.#ahead = null;

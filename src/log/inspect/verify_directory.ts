@@ -91,7 +91,7 @@ async function verifyLive(plan: VerifyPlan, options: VerifyOptions): Promise<voi
       // Its topic may have been deleted, or its replica moved.
       if (!disk.exists(directory)) return;
       const facts = factsOf(baseName(directory));
-      // The checkpoints may say something else at the next look.
+      // The checkpoints may have changed by the next attempt.
       factsOf = (name) => partitionFacts(plan.dataDirectory, options)(name);
       await verifyPartition({ ...options, ...facts, report, directory });
     });

@@ -30,13 +30,13 @@ import { verifySegment } from "./verify_segment.ts";
 export interface PartitionFacts {
   /** A broker uses the directory now: the last segment may change while it is read. */
   readonly isLive: boolean;
-  /** The last broker did not stop cleanly, so records behind the recovery point may be torn. */
+  /** The last broker did not stop cleanly, so records after the recovery point may be torn. */
   readonly isUnclean: boolean;
-  /** From the checkpoints; undefined where they say nothing. */
+  /** From the checkpoints; undefined when they have no entry. */
   readonly recoveryPoint: number | undefined;
   readonly logStartOffset: number | undefined;
   readonly highWatermark: number | undefined;
-  /** Compaction has been here: offsets may be missing anywhere. */
+  /** The log has been compacted, so offsets may be missing anywhere. */
   readonly isCompacted: boolean;
 }
 
@@ -47,7 +47,7 @@ export interface VerifyPartitionOptions extends PartitionFacts {
   readonly deep: boolean;
 }
 
-/** Verifies one partition. What it finds goes to the report. */
+/** Verifies one partition and adds the findings to the report. */
 export async function verifyPartition(options: VerifyPartitionOptions): Promise<void> {
   const { disk, report, directory } = options;
   report.counts.partitions++;
@@ -73,7 +73,7 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
   }
 }
 
-/** Reads the text files; the entries of the epoch checkpoint. */
+/** Reads the text files, and returns the entries of the epoch checkpoint. */
 function smallFiles(
   { disk, report, directory }: VerifyPartitionOptions,
   names: readonly string[],
@@ -89,7 +89,7 @@ function smallFiles(
   return epochs;
 }
 
-/** Verifies all segments in order; the offset behind the last, or null when that cannot be said. */
+/** Verifies all segments in order. Returns the offset after the last segment, or null when it is unknown. */
 async function verifySegments(
   options: VerifyPartitionOptions,
   names: readonly string[],
@@ -144,7 +144,7 @@ function compareInventory(
         report.damage(directory, `its broker has marked ${rangeText(range)} as ${range.kind}`);
       }
     }
-    // A running broker changes the files between two looks.
+    // A running broker changes the files between two reads.
     if (options.isLive) return;
     const sizeOf = (name: string) => disk.fileSize(join(directory, name));
     const facts = { ...found, sizeOf, logStartOffset, recoveryPoint, isAllWritten: !options.isUnclean };
@@ -181,7 +181,7 @@ function verifySnapshot({ disk, report }: VerifyPartitionOptions, path: string):
   }
 }
 
-/** A snapshot of the metadata log is sound batches between a header and a footer (KIP-630). */
+/** A snapshot of the metadata log consists of valid batches between a header and a footer (KIP-630). */
 export async function verifyMetadataSnapshot(
   { disk, report }: { readonly disk: Pick<SegmentFiles, "open">; readonly report: VerifyReport },
   path: string,

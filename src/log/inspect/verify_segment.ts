@@ -46,7 +46,7 @@ export interface VerifySegmentOptions {
   readonly endOffset: number | undefined;
   /** From `leader-epoch-checkpoint`. */
   readonly epochs: readonly EpochEntry[];
-  /** Epochs that are later than these may be missing there: a broker writes them down when it flushes the log. */
+  /** Later epochs may be missing from the checkpoint: a broker writes them when it flushes the log. */
   readonly lacksEpochs: boolean;
   /** A broker uses the directory now and may have removed the segment meanwhile. */
   readonly isLive: boolean;
@@ -57,15 +57,15 @@ export interface VerifySegmentOptions {
 }
 
 export interface VerifiedSegment {
-  /** The offset behind the last sound batch. */
+  /** The offset after the last valid batch. */
   readonly nextOffset: number;
   /** The position of the first batch where offsets are missing, as compaction leaves it; null when none are. */
   readonly gapAt: number | null;
-  /** The last batches are not sound, so that what follows cannot be compared. */
+  /** The last batches are invalid, so the following data cannot be compared. */
   readonly isCut: boolean;
 }
 
-/** Verifies one segment. What it finds goes to the report. */
+/** Verifies one segment and adds the findings to the report. */
 export async function verifySegment(options: VerifySegmentOptions): Promise<VerifiedSegment> {
   const { report, disk } = options;
   const path = offsetPath(options.directory, options.baseOffset, LOG_SUFFIX);
@@ -98,7 +98,7 @@ class Verification {
   readonly #misplaced = new MisplacedBatches();
   /** The findings; `isElsewhere` when the log may have these offsets in another segment. */
   readonly #oddities: (Damage & { readonly isElsewhere: boolean })[] = [];
-  /** The number of the epoch entry that holds at the current offset. */
+  /** The index of the epoch entry that applies to the current offset. */
   #epoch = -1;
 
   constructor(options: VerifySegmentOptions, path: string) {
@@ -120,7 +120,7 @@ class Verification {
     counts.bytes = before + size;
     // Whether the end of the log is missing follows from its high watermark, which is checked elsewhere.
     this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
-    // Behind damage there are batches that the indexes rightly know.
+    // The indexes may correctly refer to batches after the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
     return { nextOffset: this.#nextOffset, gapAt: this.#gapAt, isCut: this.#isCut };
   }
@@ -170,7 +170,7 @@ class Verification {
     for (const check of this.#checks) check.onBatch(batch, position);
   }
 
-  /** A batch that left a gap is out of place itself if the one behind it fits into that gap. */
+  /** A batch that left a gap is itself misplaced if the next batch fits into that gap. */
   #checkEarly(followingOffset: number): void {
     if (this.#early === null) return;
     const { batch, position, from } = this.#early;
@@ -189,7 +189,10 @@ class Verification {
     this.#oddities.push({ position, what, isElsewhere: baseOffset >= this.#options.firstOffset });
   }
 
-  /** Says whether records are missing where misplaced batches lie, now that the next one in place begins at `to`. */
+  /**
+   * Reports whether records are missing at the misplaced batches, now that the next correctly placed batch begins at
+   * `to`.
+   */
   #tellMisplaced(to: number): void {
     const { report } = this.#options;
     const mayLack = this.#misplaced.mayFill({ from: this.#nextOffset, to });
@@ -254,7 +257,8 @@ function indexCheck<Entry>(
   read: (bytes: Uint8Array) => IndexEntries<Entry>,
 ): IndexCheck | null {
   const path = offsetPath(directory, baseOffset, suffix);
-  // A segment without aborted transactions has no index of them; the others are built again when they are missing.
+  // A segment without aborted transactions has no transaction index; the other indexes are rebuilt when they are
+  // missing.
   if (!disk.exists(path)) {
     if (suffix !== TXN_INDEX_SUFFIX && disk.fileSize(offsetPath(directory, baseOffset, LOG_SUFFIX)) > 0) {
       report.note(path, "the index is missing; the broker will rebuild it");

@@ -15,10 +15,10 @@ import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
 import { partitionOfFuture } from "../moves/future_logs.ts";
 import { join, parentOf } from "../files/paths.ts";
 
-/** How the last process ended: with closed logs, killed, or with the operating system. */
+/** How the last process ended: it closed its logs, was killed, or went down with the operating system. */
 export type LastEnd = "closed" | "killed" | "unknown";
 
-/** A directory with a log, or with a copy that was on its way to another data directory. */
+/** A directory with a log, or with a copy that was being moved to another data directory. */
 export interface FoundLog {
   readonly directory: LogDirectory;
   readonly name: string;
@@ -28,7 +28,7 @@ export interface FoundLog {
   readonly lastEnd: LastEnd;
 }
 
-/** All that there is of a partition. */
+/** Everything found on disk for a partition. */
 export interface FoundPartition extends TopicPartition {
   /** The name of its log. */
   readonly name: string;
@@ -63,8 +63,8 @@ export class LogSearch {
   }
 
   /**
-   * Adds what is in a directory. Returns the epoch of the last broker that used it when everything is there that
-   * it had written, otherwise with -1. Throws DiskError: "locked" when another process uses the directory.
+   * Adds the logs in a directory. Returns the epoch of the last broker that used it if all that broker's written data
+   * is present, otherwise -1. Throws DiskError: "locked" when another process uses the directory.
    */
   *look(directory: LogDirectory): Steps<number> {
     const { disk } = this.#context;
@@ -92,7 +92,7 @@ export class LogSearch {
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
       const saved = savedOf(name);
-      // A power cut may take a new directory with its records, unless they were flushed.
+      // A power cut may lose a new directory with its records, unless they were flushed.
       const highWatermark = lastEnd === "unknown"
         ? Math.min(saved.highWatermark, saved.recoveryPoint)
         : saved.highWatermark;
@@ -135,7 +135,7 @@ export class LogSearch {
   }
 }
 
-/** The offset that a log had reached by its checkpoints. */
+/** The offset that a log had reached according to its checkpoints. */
 export function endOf({ recoveryPoint, highWatermark }: SavedOffsets): number {
   return Math.max(recoveryPoint, highWatermark);
 }
@@ -152,7 +152,7 @@ export function bytesToCheck(disk: Disk, { directory, name, saved }: FoundLog): 
     .reduce((sum, segment) => sum + disk.fileSize(segment.path), 0);
 }
 
-/** Makes a directory and its parents, and sees to it that they survive a crash. */
+/** Creates a directory and its parents durably. */
 async function makeDurableDirectory(disk: Disk, path: string): Promise<void> {
   const created: string[] = [];
   for (let each = path; !disk.exists(each); each = parentOf(each)) created.push(each);

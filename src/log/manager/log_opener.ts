@@ -1,6 +1,6 @@
 /**
- * Opens the log of a partition from what the last process has left of it: one directory as a rule, two after a kill at
- * the very end of a move, and maybe a copy that was on its way to another data directory.
+ * Opens the log of a partition from the files that the last process left: usually one directory, two after a kill at
+ * the very end of a move, and possibly a copy that was being moved to another data directory.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -23,7 +23,7 @@ export interface LogOpenerParts {
   readonly scheduler: LogScheduler;
   /** The configuration of a topic's logs, as far as it is known when the logs are opened. */
   readonly configOf: (topic: string) => LogConfig;
-  /** Called when a log has lost more than the end of a process explains. */
+  /** Called when a log has lost more data than the way the process ended can explain. */
   readonly onLoss: () => void;
 }
 
@@ -69,7 +69,7 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // The checkpoints beside a log that has moved away may be those of its copy that was moving back.
+    // The checkpoints beside a log that has moved away may belong to its copy that was moving back.
     const isLeft = found.logs.length > 1 && disk.exists(join(path, MOVED_MARKER));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
@@ -81,7 +81,7 @@ export class LogOpener {
         directory.removeRunningMarker();
       },
     });
-    // The next start would take the offsets in the checkpoint files for records that it lacks.
+    // Otherwise the next start would read the offsets in the checkpoint files as a sign of missing records.
     if (one.saved.highWatermark > log.logEndOffset) directory.isHighWatermarkAhead = true;
     if (log.isShort) {
       directory.unopened.set(name, log);
@@ -137,7 +137,7 @@ export class LogOpener {
     const known = join(directory.path, found.name);
     const disk = new LogDisk(this.#context.disk);
     disk.keepAt(known, path);
-    // Nothing is removed from it before its log gives it the configuration of the topic.
+    // Nothing is removed from the copy until it gets the topic's configuration from its log.
     const config = { ...current.log.config, cleanupDelete: false, cleanupCompact: false };
     const log = yield* this.#openFiles(copy, disk, { directory: known, config });
     logs.attach(log, directory, disk);
@@ -146,9 +146,9 @@ export class LogOpener {
 }
 
 /**
- * Which of two logs of the same partition has more: positive when it is the first. Of equals, the one that has moved
- * away was not closed with the others. While a disk is away its topic may be deleted and created again: then the newer
- * topic counts.
+ * Compares two logs of the same partition: positive when the first has more data. If they are equal, the log that moved
+ * away is the one that was not closed with the others. A topic may be deleted and recreated while a disk is missing;
+ * then the newer topic wins.
  */
 function compareLogs(a: Opened, b: Opened): number {
   const [idOfA, idOfB] = [a.log.topicId, b.log.topicId];

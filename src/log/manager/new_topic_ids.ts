@@ -1,7 +1,7 @@
 /**
- * Brings the topic ids of new logs onto the disk. Thousands of logs may be created together. Their ids wait until all are
- * there, because creating a file waits for a file system that is busy with syncs. Then a few at a time are written, so
- * that the loop comes to rest in between and looks at the network.
+ * Writes the topic ids of new logs to disk. Thousands of logs may be created together. Their ids wait until all logs
+ * exist, because creating a file blocks while the file system is busy with syncs. Then the ids are written a few at a
+ * time, so that the event loop can serve the network in between.
  */
 
 import type { Timers } from "../../platform/platform.ts";
@@ -21,7 +21,7 @@ export class NewTopicIds {
     this.#scheduler = scheduler;
   }
 
-  /** Saves the id that a log was created with, in the background. One that cannot be saved takes its log offline. */
+  /** Saves the id that a log was created with, in the background. If that fails, the log goes offline. */
   save(log: PartitionLog): void {
     this.#waiting.push(log);
     if (!this.#isSaving) this.#scheduler.inBackground(this.#saveAll());

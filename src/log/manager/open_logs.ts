@@ -42,7 +42,7 @@ export class OpenLogs {
   readonly #diskOf = new Map<PartitionLog, LogDisk>();
   /** Logs that have failed, some of which may be gone. */
   readonly #offline = new Set<PartitionLog>();
-  /** Deleted logs whose files are to go now. */
+  /** Deleted logs whose files are due for removal. */
   readonly #due: DeletedLog[] = [];
   #isRemoving = false;
 
@@ -72,7 +72,7 @@ export class OpenLogs {
     return this.#diskOf.get(log)!;
   }
 
-  /** Makes a directory look after a log that cannot be found by its name yet. */
+  /** Attaches a log to a directory before the log can be found by its name. */
   attach(log: PartitionLog, directory: LogDirectory, disk: LogDisk): void {
     directory.logs.set(log.name, log);
     directory.unopened.delete(log.name);
@@ -102,7 +102,7 @@ export class OpenLogs {
     this.#byName.set(log.name, log);
   }
 
-  /** Puts `next`, which is attached, in the place of a log that is still read. */
+  /** Replaces a log that is still being read with `next`, which is already attached. */
   replace(current: PartitionLog, next: PartitionLog): void {
     this.directoryOf(current).logs.delete(current.name);
     this.#byName.set(next.name, next);
@@ -150,7 +150,7 @@ export class OpenLogs {
     this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#removeInTurn({ directory, target }));
   }
 
-  /** Keeps a log as a directory that no start opens, and returns where it is then. Throws DiskError. */
+  /** Sets a log aside in a directory that is never opened at startup, and returns its new path. Throws DiskError. */
   setAside(log: PartitionLog): string {
     const directory = this.directoryOf(log);
     const target = this.#retire(log, STRAY_DIRECTORY_SUFFIX);
@@ -158,7 +158,7 @@ export class OpenLogs {
     return target;
   }
 
-  /** Sets aside what a failed deletion has left under the name of a new log. Throws DiskError. */
+  /** Sets aside the files that a failed deletion left under the name of a new log. Throws DiskError. */
   freeName({ path }: LogDirectory, name: string): void {
     const { disk, random } = this.#context;
     const left = join(path, name);
@@ -177,7 +177,7 @@ export class OpenLogs {
     this.#removeInTurn({ directory, target });
   }
 
-  /** Lets go of a log and marks its directory, which frees its name. Returns the new path. Throws DiskError. */
+  /** Releases a log and marks its directory, which frees its name. Returns the new path. Throws DiskError. */
   #retire(log: PartitionLog, mark: DirectoryMark): string {
     const directory = this.directoryOf(log);
     const disk = this.diskOf(log);
@@ -204,7 +204,7 @@ export class OpenLogs {
     await disk.syncDirectory(path);
   }
 
-  /** Removes the files of a deleted log when those that were due before it are gone. */
+  /** Removes the files of a deleted log after those of the logs that were due earlier. */
   #removeInTurn(deleted: DeletedLog): void {
     this.#due.push(deleted);
     if (!this.#isRemoving) this.#scheduler.inBackground(this.#removeDue());
@@ -219,7 +219,8 @@ export class OpenLogs {
     this.#isRemoving = true;
     while (this.#due.length > 0) {
       for (const [directory, logs] of Map.groupBy(this.#due.splice(0), ({ directory }) => directory)) {
-        // The new names must be durable before any file goes, or a power cut could bring back a log without it.
+        // The new names must be durable before any file is removed, or a power cut could bring back a log without that
+        // file.
         if (!await isDone(this.#context.disk.syncDirectory(directory.path))) continue;
         if (!await isDone(directory.forgetRemoved())) continue;
         await runSteps(mapInGroups(logs, ({ target }) => isDone(this.#removeFiles(target))), work);
@@ -245,7 +246,7 @@ export class OpenLogs {
   }
 }
 
-/** Whether the disk has done it. What it does not remove now, the next start does. */
+/** Whether the disk operation succeeded. Files that are not removed now are removed at the next start. */
 async function isDone(work: Promise<void>): Promise<boolean> {
   try {
     await work;

@@ -5,7 +5,7 @@ import type { Timer } from "../../platform/platform.ts";
 import type { LogContext } from "../log_context.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
-/** How long work waits that found no space on the disk. */
+/** The retry delay for work that found the disk full. */
 const RETRY_MS = 1000;
 
 export class LogScheduler {

@@ -7,7 +7,7 @@ import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 const CLOSED_AT_ONCE = 16;
-/** From this many logs on, they are closed faster with shared syncs, and up to this many at a time. */
+/** With at least this many logs, closing is faster with shared syncs; also the number of logs closed at a time. */
 const SHARED_SYNC_LOGS = 200;
 const CLOSED_TOGETHER = 1024;
 
@@ -26,7 +26,7 @@ export interface ShutdownOptions {
 
 /**
  * Closes the logs of the directories and saves their checkpoints. A directory whose logs could all be closed gets the
- * marker that says so. A disk that fails is reported. The time runs from `sinceMs` on, in monotonic milliseconds.
+ * clean-shutdown marker. Disk failures are reported. The timeout counts from `sinceMs`, in monotonic milliseconds.
  */
 export async function closeDirectories(
   context: LogContext,
@@ -61,7 +61,7 @@ export async function closeDirectories(
   }
 }
 
-/** Lets many logs share their syncs from now on. False when they are few, or the disk cannot do that in time. */
+/** Lets many logs share their syncs from now on. False when there are few logs, or the disk cannot do that in time. */
 async function syncTogether(
   { clock, disk, timers }: LogContext,
   directories: readonly LogDirectory[],

@@ -1,7 +1,7 @@
 /**
- * Opens the logs that a node's data directories hold. A directory that was closed cleanly opens without a look at the
- * batches, and one whose process was killed with little more. After a power cut each log is recovered from its recovery
- * point on, which may take long: those are left to {@link UncheckedLogs} where that is wanted.
+ * Opens the logs in a node's data directories. A directory that was closed cleanly opens without reading batches; after
+ * a kill, only a little more work is needed. After a power cut each log is recovered from its recovery point, which may
+ * take long, so these logs can optionally be left to {@link UncheckedLogs}.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -70,7 +70,7 @@ export class LogStartup {
       this.#previousBrokerEpoch = Math.min(this.#previousBrokerEpoch, yield* this.#search.look(directory));
     }
     for (const { vanished } of directories) {
-      // It has moved to another directory.
+      // The log has moved to another directory.
       for (const name of vanished.keys()) if (this.#search.partitions.has(name)) vanished.delete(name);
       if (vanished.size > 0) this.#previousBrokerEpoch = -1;
     }

@@ -33,7 +33,7 @@ interface Unchecked {
 }
 
 const CHECK = "log: recovery";
-/** How long after a failure that passes a log is tried again, in milliseconds. */
+/** The retry delay for a log after a transient failure, in milliseconds. */
 const RETRY_MS = 5_000;
 /** The interval of the progress messages in the log, in milliseconds. */
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -41,7 +41,7 @@ const PROGRESS_INTERVAL_MS = 10_000;
 export class UncheckedLogs {
   /** Called when the log of a partition is open, in the same turn, and when it is gone. */
   onSettled: (partition: TopicPartition) => void = () => {};
-  /** Called when all logs are open but those that are lost. */
+  /** Called when all logs are open, except the lost ones. */
   onDone: () => void = () => {};
   readonly #context: LogContext;
   readonly #parts: UncheckedLogsParts;
@@ -68,7 +68,7 @@ export class UncheckedLogs {
     return count;
   }
 
-  /** Whether there is a log of that name that is not open: no other may be created. */
+  /** Whether an unopened log has that name; if so, no new log may be created with it. */
   has(name: string): boolean {
     return this.#logs.has(name) || this.#lost.has(name);
   }
@@ -99,8 +99,8 @@ export class UncheckedLogs {
   }
 
   /**
-   * Deletes a log that is not open; one that is being checked goes as soon as that has ended. Returns false when there
-   * is none. Throws DiskError.
+   * Deletes a log that is not open; a log that is being checked is deleted when the check ends. Returns false when
+   * there is no such log. Throws DiskError.
    */
   delete(name: string): boolean {
     const one = this.#logs.get(name) ?? this.#lost.get(name);
@@ -172,7 +172,7 @@ export class UncheckedLogs {
     }
   }
 
-  /** Opens a log, or returns null once it is of no use. Throws DiskError. */
+  /** Opens a log, or returns null once the log is no longer needed. Throws DiskError. */
   async #open(one: Unchecked): Promise<(() => void) | null> {
     try {
       return await runSteps(this.#parts.opener.open(one.found), {
@@ -228,7 +228,7 @@ export class UncheckedLogs {
     this.#lose(one);
   }
 
-  /** Deletes all that there is of a partition. Throws DiskError. */
+  /** Deletes all files of a partition. Throws DiskError. */
   #remove(one: Unchecked): void {
     const { logs, futures } = this.#parts;
     const { found } = one;

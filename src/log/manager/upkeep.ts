@@ -9,9 +9,9 @@ import type { PartitionLog } from "../partition_log.ts";
 import type { OpenLogs } from "./open_logs.ts";
 import type { LogScheduler } from "./scheduler.ts";
 
-/** How often logs are asked whether they are due to be flushed or rolled, in milliseconds. */
+/** The interval of the check for logs that are due to be flushed or rolled, in milliseconds. */
 const FLUSH_CHECK_INTERVAL_MS = 1000;
-/** How old the last flush of a log with news may become, in milliseconds. */
+/** The maximum age of the last flush for a log with new records, in milliseconds. */
 const UNFLUSHED_MS = 60_000;
 
 /** How often the upkeep is done. */
@@ -20,7 +20,10 @@ export interface UpkeepIntervals {
   readonly producerIdCheckIntervalMs?: number;
   /** `log.flush.offset.checkpoint.interval.ms` and the one for log start offsets; a minute by default. */
   readonly checkpointIntervalMs?: number;
-  /** Recovery points are saved sooner once they have passed rolled segments of so many bytes; 256 MiB by default. */
+  /**
+   * Recovery points are saved early once they have advanced over this many bytes of rolled segments; 256 MiB by
+   * default.
+   */
   readonly checkpointBytes?: number;
   /** `replica.high.watermark.checkpoint.interval.ms`; 5 s by default. */
   readonly highWatermarkCheckpointIntervalMs?: number;
@@ -81,8 +84,9 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 }
 
 /**
- * Limits the data to check after a power cut to a period of time, however busy the node is. It flushes one log after
- * the other: the system has already written most of the data, and nobody waits. Logs without an inventory get one.
+ * Limits the data to check after a power cut to a fixed period of time, however busy the node is. Flushes one log after
+ * the other: the operating system has already written most of the data, and nobody waits. Logs without an inventory get
+ * one.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {

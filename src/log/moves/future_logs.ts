@@ -1,7 +1,7 @@
 /**
- * Logs on their way between the data directories of a node (KIP-113). The copy of a log grows in a directory with a
- * name of its own (`TOPIC-PARTITION.ID-future`) and takes the log's name when it has everything. After a kill, the
- * next process finds the complete log in its old place, and the unfinished copy.
+ * Logs that are moving between the data directories of a node (KIP-113). The copy of a log grows in a directory with
+ * its own name (`TOPIC-PARTITION.ID-future`) and takes the log's name when it is complete. After a kill, the next
+ * process finds the complete log in its old place, and the unfinished copy.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -23,7 +23,7 @@ import { createLog } from "../recovery/log_loader.ts";
 
 const LONGEST_NAME = 255;
 
-/** The name of the directory of a copy; null when the name of the topic leaves no room for the rest of it. */
+/** The directory name of a copy; null when the topic name is too long for it. */
 export function futureName(logName: string, id: string): string | null {
   const name = `${logName}.${id}${FUTURE_DIRECTORY_SUFFIX}`;
   return name.length > LONGEST_NAME ? null : name;
@@ -41,10 +41,10 @@ export class FutureLogs {
   readonly #isClosed: () => boolean;
   /** By the names of the logs that they are copies of. */
   readonly #copies = new Map<string, PartitionLog>();
-  /** Logs that have moved, and are still open for those who read them. */
+  /** Logs that have moved, and are still open for their readers. */
   readonly #left = new Set<PartitionLog>();
 
-  /** `isClosed` once the log manager is. */
+  /** `isClosed` is true once the log manager is closed. */
   constructor(
     context: LogContext,
     { logs, isClosed }: { readonly logs: OpenLogs; readonly isClosed: () => boolean },
@@ -82,19 +82,19 @@ export class FutureLogs {
     this.#logs.attach(log, directory, disk);
     try {
       if (topicId !== null) await log.saveTopicId(topicId);
-      // They may have entries of an earlier log with that name.
+      // The checkpoint files may have entries of an earlier log with that name.
       await directory.writeCheckpoints();
     } catch (error) {
-      // The partition was deleted or sent elsewhere meanwhile, and the copy's directory went.
+      // The partition was deleted or sent elsewhere meanwhile, and the copy's directory was removed.
       if (this.#copies.get(name) !== log) return log;
-      // Whoever asks for the move again must not find a copy that nobody continues.
+      // A repeated request for the move must not find an abandoned copy.
       this.drop(name);
       throw error;
     }
     return log;
   }
 
-  /** Takes a copy that an earlier process has begun. Throws DiskError. */
+  /** Resumes a copy that an earlier process began. Throws DiskError. */
   async resume(copy: PartitionLog, current: PartitionLog): Promise<void> {
     this.#copies.set(copy.name, copy);
     this.#context.disk.remove(join(current.directory, MOVED_MARKER));
@@ -125,7 +125,9 @@ export class FutureLogs {
     }
   }
 
-  /** What a failed disk does not let go is found by the next start. The log in the other directory is not affected. */
+  /**
+   * Files that a failed disk cannot remove are found at the next start. The log in the other directory is not affected.
+   */
   #remove(log: PartitionLog): void {
     try {
       this.#logs.remove(log);
@@ -134,7 +136,7 @@ export class FutureLogs {
     }
   }
 
-  /** Whether the copy of a log can take its place now. One that moves back waits until its old directory is gone. */
+  /** Whether the copy of a log can replace it now. A log that moves back waits until its old directory is gone. */
   isReady(current: PartitionLog): boolean {
     const copy = this.#copies.get(current.name);
     return copy !== undefined && this.#logs.diskOf(copy).isQuiet &&
@@ -142,14 +144,15 @@ export class FutureLogs {
   }
 
   /**
-   * Puts the copy of a log, which has everything, in the log's place. Synchronous, so that nothing is appended between.
-   * Throws DiskError; then nothing has changed.
+   * Replaces a log with its complete copy. Synchronous, so that nothing is appended in between. Throws DiskError; then
+   * nothing has changed.
    */
   finish(current: PartitionLog): PartitionLog {
     const logs = this.#logs;
     const next = this.#copies.get(current.name)!;
     const [from, disk] = [logs.directoryOf(current), logs.diskOf(current)];
-    // Until the old directory is marked as deleted both have the name: the next start sees which one was left.
+    // Until the old directory is marked as deleted, both directories have the name. The marker shows the next start
+    // which one is the old one.
     const marker = join(current.directory, MOVED_MARKER);
     disk.open(marker, { create: true }).close();
     try {
@@ -174,7 +177,7 @@ export class FutureLogs {
   ): Promise<void> {
     try {
       if (!await next.flushWithNames()) return;
-      // Records that were deleted stay deleted. A full disk gets this with its next checkpoints.
+      // Deleted records must stay deleted. A full disk saves this offset with its next checkpoints.
       await to.writeCheckpoint("logStartOffsets").catch((error) => {
         if (!(error instanceof DiskError && error.isPassing)) throw error;
       });
@@ -189,7 +192,7 @@ export class FutureLogs {
     }
   }
 
-  /** Closes the logs that have moved. The copies are in the directories' care. */
+  /** Closes the logs that have moved. The directories are responsible for the copies. */
   close(): void {
     for (const log of this.#left) log.abandon();
     this.#left.clear();
@@ -199,7 +202,7 @@ export class FutureLogs {
 /** How long a read of a log that has moved may still take. */
 const OPEN_READS_MS = 1_000;
 
-/** Begins a copy at `offset`, with what its log knows of the producers before. */
+/** Begins a copy at `offset`, with its log's producer state before that offset. */
 export function beginAnew(
   copy: PartitionLog,
   current: PartitionLog,
@@ -208,7 +211,7 @@ export function beginAnew(
   return copy.truncateFullyAndStartAt(offset, current.producers.encodeBefore(offset));
 }
 
-/** Cuts a copy where it and its log part: the log may have been cut since the copy was made. */
+/** Truncates a copy where it diverges from its log: the log may have been truncated since the copy was made. */
 export async function matchLogs(copy: PartitionLog, current: PartitionLog): Promise<void> {
   const { epochs, logEndOffset, logStartOffset } = copy;
   // It may not know the producers yet.

@@ -1,6 +1,6 @@
 /**
- * Copies logs to the data directories that they are to move to, some at a time, and puts each copy in the place of its
- * log when it has everything (KIP-113).
+ * Copies logs to their target data directories, a few at a time, and replaces each log with its copy when the copy is
+ * complete (KIP-113).
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -19,7 +19,7 @@ export interface LogMoverSettings {
   readonly quota: { readonly waitMs: number; record(bytes: number): void };
   /** Whether the disk of a data directory may take more. */
   readonly hasRoom: (directory: string) => boolean;
-  /** Whether a log may be replaced now: it is in use, and not being cut. */
+  /** Whether a log may be replaced now: it is in use, and not being truncated. */
   readonly isReady: (log: PartitionLog) => boolean;
   /** A log has a successor, which is to be used from now on. */
   readonly onMoved: (log: PartitionLog, next: PartitionLog) => void;
@@ -27,17 +27,17 @@ export interface LogMoverSettings {
   readonly onGivenUp: (log: PartitionLog, reason: string) => void;
 }
 
-/** How long to wait for a disk to get room, or for a log that is being cut. */
+/** How long to wait for disk space, or for a log that is being truncated. */
 const PAUSE_MS = 250;
 /** The retry interval when a copy cannot replace its log yet. */
 const RETRY_MS = 10;
-/** How much may come while the copy is flushed, in reads, and still be taken over at once. */
+/** How much new data, in reads, may arrive while the copy is flushed and still be copied at once. */
 const LAST_READS = 16;
 
 export class LogMover {
   readonly #logs: LogManager;
   readonly #settings: LogMoverSettings;
-  /** Logs whose copies grow. */
+  /** Logs that are being copied. */
   readonly #running = new Set<PartitionLog>();
   #stopped = false;
 
@@ -55,7 +55,10 @@ export class LogMover {
     this.#stopped = true;
   }
 
-  /** Moves a log to a directory, in place of an earlier wish. Does nothing when it is there. Throws DiskError. */
+  /**
+   * Moves a log to a directory, replacing any earlier move request. Does nothing when the log is already there. Throws
+   * DiskError.
+   */
   async move(log: PartitionLog, directory: LogDirectory): Promise<void> {
     const { futures } = this.#logs;
     const copy = futures.of(log);
@@ -85,7 +88,7 @@ export class LogMover {
 
   async #run(log: PartitionLog, copy: PartitionLog): Promise<void> {
     const { timers } = log.context;
-    // The log may have been cut since its copy was found.
+    // The log may have been truncated since its copy was found.
     let truncations = -1;
     try {
       while (this.#isWanted(log, copy)) {
@@ -119,11 +122,11 @@ export class LogMover {
   #giveUp(log: PartitionLog, copy: PartitionLog, reason: string): void {
     if (this.#stopped) return;
     this.#settings.onGivenUp(log, reason);
-    // One on a failed disk stays for the next start, which tries again.
+    // A copy on a failed disk stays for the next start, which retries.
     if (copy.offline === null) this.#logs.futures.drop(log.name);
   }
 
-  /** Takes over the next batches. */
+  /** Copies the next batches. */
   async #copy(log: PartitionLog, copy: PartitionLog, truncations: number): Promise<void> {
     const { timers } = log.context;
     if (copy.logEndOffset < log.logStartOffset) {
@@ -134,13 +137,13 @@ export class LogMover {
     try {
       bytes = await readSlice(log, copy.logEndOffset, log.logEndOffset);
     } catch (error) {
-      // Retention was faster: the copy begins anew.
+      // Retention has overtaken the copy, so the copy restarts.
       if (copy.logEndOffset < log.logStartOffset) return;
       throw error;
     }
     if (truncations !== log.truncations || !this.#isWanted(log, copy)) return;
     const from = bytes.length === 0 ? copy.logEndOffset : new BatchView(bytes).baseOffset;
-    // Records were deleted up to the middle of a batch, with which the copy begins then.
+    // Records were deleted up to the middle of a batch, so the copy begins with that batch.
     if (from < copy.logEndOffset && copy.logEndOffset <= log.logStartOffset) {
       await beginAnew(copy, log, from);
       if (truncations !== log.truncations || !this.#isWanted(log, copy)) return;

@@ -4,8 +4,8 @@ import type { TxnIndexEntry } from "../inspect/index_entries.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 /**
- * The aborted transactions with records from `offset` on and before the end of what was read there, in the order of
- * their ends. The end is computed only when there are any, because it may need a walk over the batches.
+ * The aborted transactions with records between `offset` and the end of the read, in the order of their ends. The end
+ * of the read is computed only when there are aborted transactions, because it may need a walk over the batches.
  */
 export function abortedTransactions(
   log: PartitionLog,
@@ -23,7 +23,7 @@ export function abortedTransactions(
     for (let at = abortedTxns.ceiling(offset); at < abortedTxns.count; at++) {
       const entry = abortedTxns.at(at);
       if (entry.firstOffset < endOffset) found.push(entry);
-      // Transactions that end later began behind the last stable offset of that time.
+      // Transactions that end later began after the last stable offset of that time.
       if (entry.lastStableOffset >= endOffset) return found;
     }
   }

@@ -4,7 +4,7 @@ import type { Long } from "../../core/bytes/long.ts";
 import type { BatchView } from "../../records/batch.ts";
 import type { ProducerSnapshotEntry, ProducerSnapshotWriter } from "./producer_snapshot.ts";
 
-/** How many batches of a producer are kept to recognise one that is sent again, as many as it may have in flight. */
+/** The number of batches kept per producer to detect duplicates: as many as a producer may have in flight. */
 const BATCHES_KEPT = 5;
 
 /** Sequences go from 0 to 2^31-1 and then begin at 0 again. */
@@ -14,7 +14,7 @@ const SEQUENCES = 2147483648;
 export interface WrittenBatch {
   lastSequence: number;
   lastOffset: number;
-  /** The number of its records less one. */
+  /** The number of its records minus one. */
   offsetDelta: number;
   timestampMs: number;
 }
@@ -56,7 +56,7 @@ export class ProducerEntry {
     return firstSequence === (this.lastSequence + 1) % SEQUENCES;
   }
 
-  /** The batch kept of which `batch` is a copy, sent again; null when there is none. */
+  /** The kept batch that `batch` duplicates; null when there is none. */
   findDuplicate(batch: BatchView): WrittenBatch | null {
     if (batch.producerEpoch !== this.producerEpoch) return null;
     const { baseSequence, lastSequence } = batch;
@@ -69,7 +69,7 @@ export class ProducerEntry {
   /** Notes a batch of records whose last offset is `lastOffset`. */
   addBatch(batch: BatchView, lastOffset: number): void {
     this.adoptEpoch(batch.producerEpoch);
-    // The oldest one makes room, and its object is used again: this runs for every batch.
+    // The oldest batch is dropped and its object is reused, because this runs for every batch.
     const written = this.batches.length === BATCHES_KEPT
       ? this.batches.shift()!
       : { lastSequence: 0, lastOffset: 0, offsetDelta: 0, timestampMs: 0 };
@@ -88,7 +88,10 @@ export class ProducerEntry {
     this.producerEpoch = epoch;
   }
 
-  /** What it was before `offset`, as far as its batches are kept; null when it may be new since then. */
+  /**
+   * The producer's state before `offset`, as far as its kept batches show; null when the producer may be new since
+   * then.
+   */
   before(offset: number): ProducerEntry | null {
     const then = this.copy();
     then.batches.splice(0, Infinity, ...then.batches.filter(({ lastOffset }) => lastOffset < offset));
@@ -108,8 +111,8 @@ export class ProducerEntry {
   }
 
   /**
-   * Writes what a snapshot keeps: an entry for each of the batches, oldest first, so that a producer may send any of
-   * them again after a restart. Kafka writes only the last, and takes the last when it finds several.
+   * Writes the producer to a snapshot: one entry per batch, oldest first, so that a producer may retry any of them
+   * after a restart. Kafka writes only the last entry, and uses the last when it finds several.
    */
   writeTo(snapshot: ProducerSnapshotWriter): void {
     const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset, lastTimestampMs } = this;
@@ -129,7 +132,7 @@ export class ProducerEntry {
     }
   }
 
-  /** Takes in the next of the entries that a snapshot has of this producer. */
+  /** Restores the next of this producer's entries from a snapshot. */
   restore(saved: ProducerSnapshotEntry): void {
     this.adoptEpoch(saved.producerEpoch);
     this.coordinatorEpoch = saved.coordinatorEpoch;

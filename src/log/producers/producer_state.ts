@@ -1,10 +1,10 @@
 /**
- * The idempotent and transactional producers of a partition (KIP-98, KIP-360): whether a batch may be appended, is
- * one sent again, or has lost its predecessor. The state follows from the batches in the log alone, so a follower
- * or a recovery that replays them arrives at the same.
+ * The idempotent and transactional producers of a partition (KIP-98, KIP-360): decides whether a batch may be appended,
+ * is a duplicate, or is out of sequence. The state follows from the batches in the log alone, so a follower or a
+ * recovery that replays them reaches the same state.
  *
- * As in Kafka 4 a producer that is not known (any more) may begin with any sequence: UNKNOWN_PRODUCER_ID is not
- * answered, because producers could only have reacted to it by risking a duplicate.
+ * As in Kafka 4, an unknown or forgotten producer may begin with any sequence. UNKNOWN_PRODUCER_ID is never returned,
+ * because producers could only react to it by risking a duplicate.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -32,8 +32,8 @@ export interface CompletedTxn {
 }
 
 /**
- * A pending request to a transaction's coordinator whether the partition is part of it (KIP-890). A marker that
- * arrives before the response cancels it: the batch would begin a transaction that nothing ends.
+ * A pending request that asks a transaction's coordinator whether the partition is part of the transaction (KIP-890). A
+ * marker that arrives before the response cancels the request: the batch would begin a transaction that never ends.
  */
 export interface VerificationGuard {
   readonly producerId: Long;
@@ -42,21 +42,23 @@ export interface VerificationGuard {
   readonly beginsAtZero: boolean;
   /** The lowest sequence of the batches that wait for the coordinator: this batch must be appended first. */
   lowestSequence: number;
-  /** When it was last asked for, in wall milliseconds. */
+  /** The time of the last verification request, in wall-clock milliseconds. */
   askedMs: number;
 }
 
 /** What the leader knows of a transactional batch before it asks the coordinator. */
 export interface VerificationOptions {
-  /** What the client speaks: from 2 on it raises its epoch with each transaction (KIP-890). 0 by default. */
+  /** The client's transaction version: from 2 on it raises its epoch with each transaction (KIP-890). 0 by default. */
   readonly transactionVersion?: number;
   /** The first sequence of the batch; offset commits have none. */
   readonly baseSequence?: number;
 }
 
-/** What the leader knows of a marker beside its batch. */
+/** The leader's information about a marker, in addition to its batch. */
 export interface MarkerOptions {
-  /** From 2 on the coordinator raises the epoch with each transaction, so that a late marker is known (KIP-1228). */
+  /**
+   * From 2 on the coordinator raises the epoch with each transaction, so that a late marker can be detected (KIP-1228).
+   */
   readonly transactionVersion: number;
 }
 
@@ -97,9 +99,9 @@ export class ProducerState {
   readonly #producers = new Map<Long, ProducerEntry>();
   /** The first offsets of open transactions by producer id, ascending: a transaction begins where the log ends. */
   readonly #ongoing = new Map<Long, number>();
-  /** Transactions whose markers the high watermark has not passed yet, in the order of these. */
+  /** Transactions whose markers the high watermark has not passed yet, in marker order. */
   #unreplicated: CompletedTxn[] = [];
-  /** -1 for none; -2 while it has to be looked for. */
+  /** -1 for none; -2 when it must be recomputed. */
   #firstUnstable = -1;
   /** By producer id. */
   readonly #guards = new Map<Long, VerificationGuard>();
@@ -163,7 +165,7 @@ export class ProducerState {
     this.#firstUnstable = NOT_SEARCHED;
   }
 
-  /** The entry of a transaction that has just ended in the index of aborted ones. */
+  /** The aborted-transaction index entry for a transaction that has just ended. */
   toIndexEntry({ producerId, firstOffset, lastOffset }: CompletedTxn): TxnIndexEntry {
     const undecided = this.firstUndecidedOffset;
     return {
@@ -195,8 +197,8 @@ export class ProducerState {
   }
 
   /**
-   * Whether a transactional batch may be appended after its coordinator said so; null when it may. `guard` is null when
-   * nobody was asked, because the transaction was open.
+   * Checks a transactional batch after its coordinator has verified it; null when it may be appended. `guard` is null
+   * when no verification was requested, because the transaction was open.
    */
   checkVerified(batch: BatchView, guard: VerificationGuard | null): ProducerFault | null {
     const { producerId, producerEpoch, baseSequence } = batch;
@@ -205,7 +207,7 @@ export class ProducerState {
     if (guard?.producerEpoch !== producerEpoch || this.#guards.get(producerId) !== guard) {
       return "invalid-txn-state";
     }
-    // Another one of the producer was asked about earlier and is still to come.
+    // Another batch of this producer was sent for verification earlier and is still pending.
     if (baseSequence > guard.lowestSequence && guard.lowestSequence >= 0) return "out-of-order-sequence";
     const isFirstMissing = guard.beginsAtZero && baseSequence > 0 && !this.#producers.has(producerId);
     return isFirstMissing ? "out-of-order-sequence" : null;
@@ -261,7 +263,7 @@ export class ProducerState {
     entry.addBatch(batch, lastOffset);
     if (!batch.isTransactional) return null;
     if (this.#guards.size > 0) this.#guards.delete(producerId);
-    // The compaction of earlier versions left batches without records of transactions whose markers are gone.
+    // Compaction in earlier versions left empty batches of transactions whose markers are gone.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
@@ -332,15 +334,15 @@ export class ProducerState {
   }
 
   /**
-   * The snapshot for a copy of the log that begins at `offset`, so that it knows a batch that is sent again although
-   * the copy does not hold it; empty when nobody wrote before. What came later follows from the copy's own batches.
+   * The snapshot for a copy of the log that begins at `offset`, so that the copy detects duplicates of batches that it
+   * does not hold; empty when no producer wrote before. Later state follows from the copy's own batches.
    */
   encodeBefore(offset: number): Uint8Array {
     const earlier = [...this.#producers.values()].flatMap((entry) => entry.before(offset) ?? []);
     return earlier.length === 0 ? new Uint8Array(0) : snapshotOf(earlier, earlier.length);
   }
 
-  /** Takes the state from a snapshot file, without what has expired. Throws DecodeError when it is damaged. */
+  /** Loads the state from a snapshot file, without expired producers. Throws DecodeError when the file is damaged. */
   load(bytes: Uint8Array, nowMs: number, expirationMs: number): void {
     const saved = decodeProducerSnapshot(bytes);
     this.clear();
@@ -365,20 +367,20 @@ const NOT_SEARCHED = -2;
 const LAST_EPOCH = 32767;
 
 /**
- * Whether the open transaction began after a marker with the epoch of its producer: that epoch is above the one of the
- * transaction that it ended. Without an open one the marker comes again because its answer was lost.
+ * Whether the open transaction began after a marker that has the producer's epoch; a marker's epoch is above the epoch
+ * of the transaction that it ended. Without an open transaction, the marker is a retry after a lost response.
  */
 function isOfLaterTxn(entry: ProducerEntry): boolean {
   return entry.currentTxnFirstOffset >= 0 && entry.producerEpoch < LAST_EPOCH;
 }
 
-/** Why a client's batch may not follow the known ones of its producer; null when it may. */
+/** Why a client's batch may not follow its producer's known batches; null when it may. */
 export function checkBatch(entry: ProducerEntry | undefined, batch: BatchView): ProducerFault | null {
-  // Nothing known, perhaps because it expired or its records were deleted: any sequence will do.
+  // The producer is unknown, perhaps because it expired or its records were deleted: any sequence is accepted.
   if (entry === undefined || entry.producerEpoch < 0) return null;
   const { producerEpoch } = batch;
   if (producerEpoch < entry.producerEpoch) return "invalid-producer-epoch";
-  // With only markers in this epoch the last sequence is -1, so that 0 is what follows.
+  // With only markers in this epoch the last sequence is -1, so the next sequence is 0.
   const isNext = producerEpoch > entry.producerEpoch
     ? batch.baseSequence === 0
     : entry.isNext(batch.baseSequence);

@@ -1,6 +1,6 @@
 /**
- * Finds the records of a read in a segment's file, by its index and the headers of a few batches, where the system
- * has all of them in its cache: then nothing here waits for the disk, and the records themselves need not be read.
+ * Locates the records of a read in a segment's file, using the index and a few batch headers, when all of them are in
+ * the page cache. Then nothing here waits for the disk, and the records themselves need not be read.
  */
 
 import type { DiskFile } from "../../platform/disk.ts";
@@ -64,8 +64,8 @@ class HeaderReader extends BatchView {
 const scratch = new Uint8Array(BATCH_HEADER_BYTES);
 
 /**
- * Whole batches of the segment that holds an offset; null when that needs a closer look, which is for the read that
- * waits for the disk: nothing in the cache, no index in memory, damage, or nothing but empty batches.
+ * Whole batches from the segment that holds an offset. Null when the cold read, which waits for the disk, must handle
+ * the case: nothing in the cache, no index in memory, damage, or only empty batches.
  */
 export function readCached(
   log: PartitionLog,
@@ -80,7 +80,7 @@ export function readCached(
   if (options.skipEmptyBatches === true && header.recordsCount === 0) return null;
   const { position, sizeBytes } = header;
   const isLarge = sizeBytes > options.maxBytes;
-  // The rest of a response that is nearly full is offered to each partition that follows.
+  // The remaining space of a nearly full response is offered to each following partition.
   if (isLarge && !options.minOneBatch) return NO_RECORDS;
   if (!header.isCached(position, isLarge ? sizeBytes : options.maxBytes)) return null;
   const { to, endOffset } = isLarge ? endOf(header) : findEnd(header, { ...options, index });
@@ -91,7 +91,7 @@ export function readCached(
   return { kind: "records", records };
 }
 
-/** Moves to the batch that holds the offset, not far behind the index entry; false where none is readable. */
+/** Moves to the batch that holds the offset, shortly after the index entry; false when no such batch is readable. */
 function findFirst(header: HeaderReader, { index, offset, upTo, maxBytes }: IndexedRead): boolean {
   const entry = index.floor(offset);
   const position = index.positionFor(offset);
@@ -109,7 +109,7 @@ function findFirst(header: HeaderReader, { index, offset, upTo, maxBytes }: Inde
 
 const endOf = ({ nextPosition: to, nextOffset: endOffset }: HeaderReader) => ({ to, endOffset });
 
-/** Where the last batch ends of those below `upTo` that take at most `maxBytes`, from the current one on. */
+/** The end of the last batch below `upTo` that fits into `maxBytes`, counted from the current batch. */
 function findEnd(
   header: HeaderReader,
   { index, maxBytes, upTo }: IndexedRead,

@@ -1,4 +1,4 @@
-/** Records that the system has in its cache: they go from their file to the socket without coming through memory. */
+/** Records in the page cache: they go from their file to the socket without passing through process memory. */
 
 import { assert } from "../../core/assert.ts";
 import { DiskError, type DiskFile } from "../../platform/disk.ts";
@@ -10,13 +10,13 @@ import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 /** Below this many bytes copying them costs less than sending them from the file. */
 export const SENT_FROM_BYTES = 32 * 1024;
 
-/** Where in a segment records are, and until when they stay there. */
+/** The position of records in a segment, and whether they are still there. */
 export interface RecordsPlace {
   readonly segment: Segment;
   readonly position: number;
   readonly byteLength: number;
   readonly endOffset: number;
-  /** False once the log has been cut, so that the file may hold other records there. */
+  /** False once the log has been truncated, so the file may hold other records at that position. */
   isIntact(): boolean;
 }
 
@@ -40,7 +40,7 @@ export class FileRecords implements RecordsSource {
     return this.byteLength >= SENT_FROM_BYTES;
   }
 
-  /** Throws NetworkError when the records are not there any more: the client must ask again. */
+  /** Throws NetworkError when the records are gone: the client must retry. */
   writeTo(target: Uint8Array): void {
     const { segment, position, byteLength } = this.#place;
     const isWhole = this.#place.isIntact() &&
@@ -58,7 +58,7 @@ export function recordsCutOff(): NetworkError {
   return new NetworkError("reset", "the log was truncated before the records were sent");
 }
 
-/** The file of a segment for an answer. Throws NetworkError when retention has removed it: the client must ask again. */
+/** The file of a segment, for a response. Throws NetworkError when retention has removed it: the client must retry. */
 export function fileToSend(segment: Segment): DiskFile {
   try {
     return segment.file();

@@ -16,7 +16,7 @@ import { scanBatches } from "../recovery/segment_scan.ts";
 /** The name of this work in metrics. */
 const SEARCH = "log: search by time";
 
-/** A record's place in time. */
+/** A record's timestamp and offset. */
 export interface TimestampOffset {
   readonly timestampMs: Long;
   readonly offset: number;
@@ -48,14 +48,14 @@ export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch
       log,
       (segment) => isCut(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
     );
-    // Kafka indexes batches that compaction has left without records: then only the batches tell.
+    // Kafka indexes batches that compaction has left without records; then the batches themselves must be read.
     if (found !== "gone") return found;
     const again = yield* findLargest(log, (each) => largestOfRecords(log, each));
     return again === "gone" ? null : again;
   });
 }
 
-/** The first record of those with the largest timestamp, by what `largestOf` says of each segment, or "gone". */
+/** The first record with the largest timestamp, using `largestOf` for each segment; or "gone". */
 function* findLargest(
   log: PartitionLog,
   largestOf: (segment: Segment) => Steps<Long>,
@@ -72,7 +72,7 @@ function* findLargest(
   return best === null ? null : (yield* findInSegment(log, best, bestMs)) ?? "gone";
 }
 
-/** With `isFirstMatch`, the records behind the one that is found do not matter. */
+/** With `isFirstMatch`, the records after the first match do not matter. */
 async function search(
   log: PartitionLog,
   find: () => Steps<TimestampSearch>,
@@ -198,7 +198,7 @@ export async function recordInBatches(
   return null;
 }
 
-/** The same for one batch, while others have their turns. */
+/** Like `recordInBatches` for one batch; other work runs in between. */
 async function recordInLargeBatch(
   batch: BatchView,
   wanted: WantedRecord,
@@ -224,7 +224,7 @@ function firstRecordAt(batch: BatchView, wanted: WantedRecord): TimestampSearch 
   try {
     return finish(recordSteps(batch, new RecordCursor(batch, { maxBytes: AT_ONCE_BYTES }), wanted));
   } catch (error) {
-    // The CRC of a batch says nothing about what its producer put into it.
+    // A valid CRC does not prove that the producer wrote valid records.
     return isTooLarge(error) ? "large" : "corrupt-message";
   }
 }

@@ -41,7 +41,7 @@ export async function loadRecords(
     ) {
       return await readAgain(log, fetchOffset, maxBytes, options);
     }
-    // Where records were deleted meanwhile, nothing tells any more which of them belong to aborted transactions.
+    // If records were deleted meanwhile, it is no longer known which of them belong to aborted transactions.
     const isDeleted = fetchOffset < log.logStartOffset;
     if (bytes.length === 0) return isDeleted ? OUT_OF_RANGE : NO_RECORDS;
     const giveBack = () => log.context.pool.readBuffers.release(bytes);
@@ -85,14 +85,14 @@ async function readFrom(
     const next = last instanceof SegmentDamage ? null : endOfEmpty(last);
     if (next === null) return last;
     const more = await readNext(log, next, maxBytes, options);
-    // Where nothing follows, these tell the reader how far the log goes.
+    // If nothing follows, the empty batches show the reader how far the log reaches.
     if (more instanceof SegmentDamage || more.length === 0) return last;
     last = more;
   }
   return last;
 }
 
-/** The offset behind batches of which none holds a record; null when there are none or one does. */
+/** The offset after the batches if all of them are empty; null when there are no batches or one has a record. */
 function endOfEmpty(bytes: Uint8Array): number | null {
   const cursor = new BatchCursor(bytes);
   let end: number | null = null;
@@ -111,7 +111,7 @@ async function readNext(
 ): Promise<SegmentRead> {
   const { segments } = log;
   let segment: Segment | undefined = segments.list[segments.indexOf(fetchOffset)];
-  // Compaction leaves segments that end before the offset that the next one begins with.
+  // Compaction leaves segments that end before the next segment's base offset.
   while (segment !== undefined && segment.baseOffset < options.upTo) {
     const read = await readFromSegment(log, segment, { ...options, offset: fetchOffset, maxBytes });
     if (read instanceof SegmentDamage) return new SegmentDamage(read.fault, segment.baseOffset);

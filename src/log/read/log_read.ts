@@ -17,17 +17,17 @@ export interface ReadOptions {
    */
   readonly skipEmptyBatches?: boolean;
   /**
-   * Read only batches whose leader epochs are as this log knows them: a replica that copies them learns epochs from
-   * them, and no checksum covers those. False by default.
+   * Read only batches whose leader epochs match this log's epochs: a replica that copies the batches learns epochs from
+   * them, and no checksum covers epochs. False by default.
    */
   readonly checkEpochs?: boolean;
 }
 
 /** Whole batches as they are to be sent. */
 export interface RecordsSource extends BytesSource {
-  /** The offset behind the last batch; -1 when there is none. */
+  /** The offset after the last batch; -1 when there is none. */
   readonly endOffset: number;
-  /** They are sent from their file where the network can. False by default. */
+  /** The batches are sent straight from their file if the network supports that. False by default. */
   readonly staysInFile?: boolean;
 }
 
@@ -57,10 +57,10 @@ export interface ReadRefused {
 
 export type LogRead = ReadRecords | ColdRead | ReadRefused;
 
-/** From how many bytes on borrowed ones are written from where they are. */
+/** Borrowed bytes of at least this size are written without a copy. */
 const HELD_FROM_BYTES = 64 * 1024;
 
-/** Batches in a buffer that goes back to where it came from when they are written. */
+/** Batches in a buffer that is returned to its pool after they are written. */
 export class BorrowedBytes implements RecordsSource {
   readonly byteLength: number;
   /** Null once written. */
@@ -81,7 +81,7 @@ export class BorrowedBytes implements RecordsSource {
     return end;
   }
 
-  /** Copying fewer bytes costs less than a write of their own. */
+  /** For fewer bytes, a copy costs less than a separate write. */
   hold(): HeldMemory | null {
     const bytes = this.#bytes;
     assert(bytes !== null, "records are written once");

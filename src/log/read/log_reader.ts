@@ -32,7 +32,7 @@ export function readLog(
   if (isNearEnd(log, fetchOffset)) tail.onReader();
   if (fetchOffset >= upTo) return NO_RECORDS;
   const { minOneBatch } = options;
-  // A request that is full still asks for its other partitions.
+  // A request whose response is already full still reads its other partitions.
   if (maxBytes <= 0 && !minOneBatch) return NO_RECORDS;
   if (fetchOffset >= tail.firstOffset) {
     const records = tail.slice(fetchOffset, maxBytes, { upTo, minOneBatch });
@@ -54,7 +54,7 @@ function tryCached(log: PartitionLog, options: CachedReadOptions): LogRead | nul
   }
 }
 
-/** Whether no more than about {@link NEAR_END_BYTES} lie behind `offset`. */
+/** Whether at most about {@link NEAR_END_BYTES} follow `offset`. */
 function isNearEnd({ active, logEndOffset }: PartitionLog, offset: number): boolean {
   if (offset === logEndOffset) return true;
   const part = (logEndOffset - offset) / (logEndOffset - active.baseOffset);

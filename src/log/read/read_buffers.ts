@@ -1,6 +1,6 @@
 /**
- * Buffers for reads of files, used again: a new one for each read would have to be cleared and mapped, which costs
- * more than the read of bytes that the system has in its cache.
+ * Reusable buffers for file reads. A new buffer for each read would have to be cleared and mapped, which costs more
+ * than reading from the page cache.
  */
 
 interface ReadBuffersOptions {
@@ -20,10 +20,10 @@ const KEPT_COUNT = 64;
 /** Lends buffers. The garbage collector frees those that are not given back. */
 export class ReadBuffers {
   readonly #options: ReadBuffersOptions;
-  /** The one that was given back first comes first. */
+  /** The free buffers, in the order of their release. */
   readonly #free: ArrayBufferLike[] = [];
   #freeBytes = 0;
-  /** To how many users each is lent. */
+  /** The number of users of each lent buffer. */
   readonly #lent = new WeakMap<ArrayBufferLike, number>();
 
   constructor(options = OF_FILES) {
@@ -39,7 +39,7 @@ export class ReadBuffers {
     return new Uint8Array(buffer, 0, length);
   }
 
-  /** Lends the buffer that `bytes` are part of to one more user, who gives it back, too. */
+  /** Lends the buffer that contains `bytes` to one more user, who must also release it. */
   share({ buffer }: Uint8Array): void {
     const users = this.#lent.get(buffer);
     if (users !== undefined) this.#lent.set(buffer, users + 1);
@@ -58,8 +58,8 @@ export class ReadBuffers {
   }
 
   /**
-   * Takes back the buffer that `bytes` are part of, from one of its users. Ignores bytes that were not lent, or were
-   * given back by all.
+   * Releases the buffer that contains `bytes` for one of its users. Ignores bytes that were not lent, or that all users
+   * have released.
    */
   release({ buffer }: Uint8Array): void {
     const users = this.#lent.get(buffer);

@@ -8,7 +8,7 @@ import type { OffsetIndex } from "../segments/offset_index.ts";
 import { type BatchesWanted, endOfSound, offsetAt } from "./sound_batches.ts";
 import type { Segment } from "../segments/segment.ts";
 
-/** How much more is read than asked for, so that the way from the index entry to the offset seldom costs a read. */
+/** Extra bytes to read, so that the scan from the index entry to the offset rarely needs another read. */
 const SLACK_BYTES = 8 * 1024;
 
 export interface SegmentReadOptions extends ReadOptions {
@@ -20,7 +20,7 @@ export interface SegmentReadOptions extends ReadOptions {
 
 /** Facts that the read batches must match. */
 export interface SegmentTruth {
-  /** No batch of the segment reaches it. */
+  /** The exclusive end offset of the segment. */
   readonly endOffset: number;
   /** The epochs that the batches must be of; null where it does not matter. */
   readonly epochs: KnownEpochs | null;
@@ -31,7 +31,7 @@ export interface SegmentTruth {
 /** The file differs from the records that were written to it, or from the index. */
 export class SegmentDamage {
   readonly fault: string;
-  /** The base offset of the segment, where the reader has added it. */
+  /** The base offset of the segment, if the reader has added it. */
   readonly offset: number | undefined;
 
   constructor(fault: string, offset?: number) {
@@ -40,7 +40,10 @@ export class SegmentDamage {
   }
 }
 
-/** Whole sound batches in a buffer of {@link Segment.readBuffers}, none when the first has to wait, or why not. */
+/**
+ * Whole valid batches in a buffer of {@link Segment.readBuffers} (empty when the first batch has to wait), or the
+ * reason for the failure.
+ */
 export type SegmentRead = Uint8Array | SegmentDamage;
 
 const EMPTY = new Uint8Array(0);
@@ -108,7 +111,7 @@ function sound(segment: Segment, bytes: Uint8Array, wanted: BatchesWanted, posit
   return bytes.subarray(wanted.from, end);
 }
 
-/** Whether the header of a batch was read. `remaining` bytes of the segment begin with its bytes. */
+/** Whether the header of a batch was read. `remaining` counts the segment's bytes from the start of the buffer. */
 function hasHeader({ at, bytes }: BatchView, remaining: number): boolean {
   return at < remaining && bytes.length - at >= headerBytes(remaining - at);
 }
@@ -119,9 +122,9 @@ async function readUpTo(segment: Segment, position: number, length: number): Pro
   return bytes.subarray(0, read);
 }
 
-/** Walks to the batch that holds an offset, or to the first behind it where compaction has left a gap. */
+/** Walks to the batch that holds an offset, or to the next batch if compaction has left a gap. */
 class OffsetSearch {
-  /** Where the batches end that were passed. */
+  /** The end offset of the batches passed so far. */
   nextOffset: number;
   readonly #segment: Segment;
   readonly #offset: number;
@@ -135,15 +138,15 @@ class OffsetSearch {
     this.nextOffset = segment.baseOffset;
   }
 
-  /** Whether the offset may be that of a misplaced batch, nothing else being there before `to`. */
+  /** Whether the offset may belong to a misplaced batch, given that there is no other batch before `to`. */
   isMissing(to: number): boolean {
     const mayBe = this.#misplaced.mayFill({ from: this.nextOffset, to });
     return mayBe && this.#offset < to && !this.#truth.readsPastGaps;
   }
 
   /**
-   * Moves `batch`, which was read at `position`, on: true when it is the one; false when its header is not there any
-   * more.
+   * Advances `batch`, which was read at `position`. True when it reaches the wanted batch; false when its header is
+   * outside the buffer.
    */
   async run(batch: BatchView, position: number): Promise<boolean | SegmentDamage> {
     const remaining = this.#segment.sizeBytes - position;
@@ -174,7 +177,7 @@ class OffsetSearch {
     return batch.at > 0 ? false : SHORTENED;
   }
 
-  /** Where the batch behind one begins; null when there is none. */
+  /** Where the batch after the given one begins; null when there is none. */
   async #offsetBehind({ bytes, at, sizeBytes }: BatchView, position: number): Promise<number | null> {
     const next = at + sizeBytes;
     const { sizeBytes: end } = this.#segment;

@@ -1,5 +1,5 @@
 /**
- * Validates data from a file before they are sent: a disk may return other bytes than were written. Some of Kafka's
+ * Validates data from a file before it is sent: a disk may return different bytes than were written. Some of Kafka's
  * consumers never check the checksum, and no checksum covers offsets and leader epochs.
  */
 
@@ -9,23 +9,23 @@ import type { KnownEpochs } from "../files/leader_epoch_cache.ts";
 
 /** Where to look for batches in a buffer, and what must be true of them. */
 export interface BatchesWanted {
-  /** Where the first one begins, which is in place. */
+  /** The start of the first batch, which is known to be correctly placed. */
   readonly from: number;
   /** How many bytes may be taken. */
   readonly maxBytes: number;
-  /** All of them end before it. */
+  /** All batches must end before this offset. */
   readonly upTo: number;
   /** Where the next segment begins, or the log ends. */
   readonly endOffset: number;
-  /** How many bytes of the segment begin with those of the buffer. */
+  /** The number of segment bytes from the start of the buffer on. */
   readonly remaining: number;
   /** The epochs that the batches must be of; null where it does not matter. */
   readonly epochs: KnownEpochs | null;
 }
 
 /**
- * The end of the valid batches, or the damage. Batches before a damaged one are not returned either, because it may
- * be the marker of their abort.
+ * The end of the valid batches, or the damage. Batches before a damaged batch are not returned either, because it may
+ * be their abort marker.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;
@@ -52,8 +52,8 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
 }
 
 /**
- * Where the batch at `at` begins: null when none is there, undefined when it was not read. `remaining` bytes of the
- * segment begin with those of the buffer.
+ * Where the batch at `at` begins: null when there is none, undefined when it was not read. `remaining` counts the
+ * segment's bytes from the start of the buffer.
  */
 export function offsetAt(bytes: Uint8Array, at: number, remaining: number): number | null | undefined {
   if (at < remaining && bytes.length - at < headerBytes(remaining - at)) return undefined;

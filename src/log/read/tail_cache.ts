@@ -1,7 +1,7 @@
 /**
- * The bytes that were appended last, kept in memory so that fetches at the end of a log touch no file. All logs
- * share one budget: the oldest chunk of any log gives its place to the newest, and its buffer is used again
- * rather than left to the garbage collector.
+ * The most recently appended bytes, kept in memory so that fetches at the end of a log touch no file. All logs share
+ * one budget: the newest chunk evicts the oldest chunk of any log, and reuses its buffer instead of leaving it to the
+ * garbage collector.
  */
 
 import type { HeldFile } from "../../platform/network/held_bytes.ts";
@@ -13,15 +13,17 @@ const SMALLEST_CHUNK_BYTES = 4 * 1024;
 const LARGEST_CHUNK_BYTES = 1024 * 1024;
 /** After this many appended bytes without a read of its end, a log is not cached until it is read again. */
 const UNREAD_BYTES = 16 * 1024 * 1024;
-/** The same before the first such read: thousands of logs that nobody reads would push out those that are read. */
+/**
+ * The lower limit before the first read of a log's end: thousands of unread logs would evict the logs that are read.
+ */
 const NEVER_READ_BYTES = 4 * 1024;
-/** Larger appends get a chunk for themselves, of a multiple of this. */
+/** Larger appends get their own chunk, whose size is a multiple of this. */
 const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 
 /** Recently appended batches of one segment, contiguous in its file. */
 export interface TailChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Changes when the buffer is given to another chunk, so that a slice that was not written yet notices. */
+  /** Changes when the buffer is given to another chunk, so that an unwritten slice can detect that. */
   readonly slot: ChunkSlot;
   readonly generation: number;
   readonly owner: LogTail;
@@ -31,7 +33,7 @@ export interface TailChunk {
   readonly baseOffset: number;
   /** How many bytes are filled. */
   length: number;
-  /** The offset behind the last batch. */
+  /** The offset after the last batch. */
   nextOffset: number;
   /** Where each batch begins in the chunk, and its last offset relative to {@link baseOffset}: pairs. */
   batches: Int32Array;
@@ -85,8 +87,9 @@ export class TailCache {
 }
 
 /**
- * Part of a chunk, or of several in a row. What was read stays as it was when the log is cut or deleted before it is
- * written; only when the buffer was given away meanwhile does it fall back to the file, if that still has the records.
+ * Part of a chunk, or of several consecutive chunks. The bytes stay unchanged if the log is truncated or deleted before
+ * they are written. Only if the buffer was reused meanwhile does the slice fall back to the file, provided that the
+ * file still has the records.
  */
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
@@ -123,7 +126,7 @@ export class TailSlice implements RecordsSource {
     return holdRange({ segment, position: from, byteLength, isIntact: this.#chunk.owner.watch() });
   }
 
-  /** Throws NetworkError when the records are not there any more: the client must ask again. */
+  /** Throws NetworkError when the records are gone: the client must retry. */
   writeTo(target: Uint8Array): void {
     const { slot, generation, bytes, segment, position, owner } = this.#chunk;
     if (slot.generation === generation) {
@@ -139,7 +142,7 @@ export class TailSlice implements RecordsSource {
 }
 
 /**
- * The view of a tail for all parts except the log itself: they can read from it, and drop it, which only costs time.
+ * The view of a tail for all parts except the log itself. They can read from it, and drop it, which costs only time.
  */
 export type RecentRecords = Pick<LogTail, "firstOffset" | "slice" | "onReader" | "clear">;
 
@@ -152,7 +155,7 @@ export class LogTail {
   /** How many more bytes are cached unless a reader comes. */
   #allowedBytes = NEVER_READ_BYTES;
 
-  /** How often the log has been cut. */
+  /** The number of truncations of the log. */
   readonly truncations: () => number;
 
   constructor(cache: TailCache, truncations: () => number = () => 0) {
@@ -160,12 +163,12 @@ export class LogTail {
     this.truncations = truncations;
   }
 
-  /** Whether a chunk is part of the tail still: the records in it are then in the file too. */
+  /** Whether a chunk is still part of the tail; if so, its records are also in the file. */
   holds(chunk: TailChunk): boolean {
     return this.#chunks.includes(chunk);
   }
 
-  /** Tells later whether the log has not been cut since. */
+  /** Returns a function that is true as long as the log has not been truncated since this call. */
   watch(): () => boolean {
     const truncations = this.truncations();
     return () => this.truncations() === truncations;
@@ -233,7 +236,7 @@ export class LogTail {
     return chunk;
   }
 
-  /** Notes the batch at `position` of the segment's file, within what was appended last. */
+  /** Records the batch at `position` of the segment's file, which is part of the last append. */
   noteBatch(position: number, lastOffset: number): void {
     const chunk = this.#current!;
     const at = chunk.batchCount * 2;
@@ -249,8 +252,8 @@ export class LogTail {
   }
 
   /**
-   * The whole batches from the one that holds `offset` on, of at most `maxBytes` unless the first alone is larger
-   * and `minOneBatch` allows it, all of them below `upTo`. Null when there are none. The caller has asked whether
+   * The whole batches below `upTo`, from the one that holds `offset` on; null when there are none. They take at most
+   * `maxBytes`, unless the first batch alone is larger and `minOneBatch` allows that. The caller has checked that
    * `offset` is in the tail. The slice ends with the segment.
    */
   slice(offset: number, maxBytes: number, { upTo, minOneBatch }: ReadOptions): TailSlice | null {
@@ -292,13 +295,13 @@ export class LogTail {
     return index;
   }
 
-  /** Gives up everything up to the last of some segments, which are no longer part of the log. */
+  /** Drops everything up to the last of these segments, which are no longer part of the log. */
   dropSegments(segments: readonly Segment[]): void {
     const last = this.#chunks.findLast((chunk) => segments.includes(chunk.segment));
     if (last !== undefined) this.dropThrough(last);
   }
 
-  /** Gives up a chunk and all before it. */
+  /** Drops a chunk and all earlier chunks. */
   dropThrough(chunk: TailChunk): void {
     const count = this.#chunks.indexOf(chunk) + 1;
     for (const dropped of this.#chunks.splice(0, count)) this.#cache.remove(dropped);
@@ -313,7 +316,7 @@ export class LogTail {
   }
 }
 
-/** One of few sizes that is at least `bytes`, so that buffers can be used again. */
+/** Rounds `bytes` up to one of a few sizes, so that buffers can be reused. */
 function sizeClass(bytes: number): number {
   if (bytes > LARGEST_CHUNK_BYTES) return Math.ceil(bytes / LARGE_CHUNK_STEP_BYTES) * LARGE_CHUNK_STEP_BYTES;
   return 2 ** Math.ceil(Math.log2(Math.max(bytes, SMALLEST_CHUNK_BYTES)));
@@ -335,26 +338,26 @@ function findBatch({ batches, batchCount }: TailChunk, number: 0 | 1, least: num
   return low;
 }
 
-/** Where a batch begins in the chunk; the end of the chunk for the batch behind the last. */
+/** Where a batch begins in the chunk; the end of the chunk for the index after the last batch. */
 function startOf(chunk: TailChunk, batch: number): number {
   return batch === chunk.batchCount ? chunk.length : chunk.batches[batch * 2]!;
 }
 
-/** Where the batch begins that holds `offset`. */
+/** The start of the batch that holds `offset`. */
 function batchStart(chunk: TailChunk, offset: number): number {
   return startOf(chunk, findBatch(chunk, LAST_OFFSET, offset - chunk.baseOffset));
 }
 
-/** Where the last whole batch ends that lies below `upTo` and no more than `maxBytes` behind `from`. */
+/** The end of the last whole batch that lies below `upTo` and ends at most `maxBytes` after `from`. */
 function batchesEnd(chunk: TailChunk, from: number, maxBytes: number, upTo: number): number {
   const end = upTo >= chunk.nextOffset ? chunk.length : batchStart(chunk, upTo);
   if (end - from <= maxBytes) return Math.max(from, end);
-  // The last batch that begins at or before the limit ends behind it, unless it begins right there.
+  // The last batch that begins at or before the limit ends after the limit, unless it begins exactly there.
   const last = findBatch(chunk, START, from + maxBytes + 1) - 1;
   return Math.max(from, chunk.batches[last * 2]!);
 }
 
-/** The offset behind the batch that ends at `end` in the chunk. */
+/** The offset after the batch that ends at `end` in the chunk. */
 function endOffsetAt(chunk: TailChunk, end: number): number {
   const next = findBatch(chunk, START, end);
   return next === 0 ? -1 : chunk.baseOffset + chunk.batches[next * 2 - 1]! + 1;

@@ -1,4 +1,4 @@
-/** Finds the next sound batch behind damage in a segment's file, where lengths cannot be trusted. */
+/** Finds the next valid batch after damage in a segment's file, where lengths cannot be trusted. */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DiskFile } from "../../platform/disk.ts";
@@ -12,7 +12,7 @@ const MAX_CANDIDATES = 1000;
 export interface BatchSearch {
   /** Where the damaged batch begins. */
   readonly damagedAt: number;
-  /** The search begins here, which is before the damage when the length of the batch before is not verified. */
+  /** The start of the search. It is before the damage when the previous batch's length is unverified. */
   readonly from: number;
   /** The size of the file. */
   readonly to: number;
@@ -20,7 +20,7 @@ export interface BatchSearch {
   readonly fits: (batch: BatchView) => boolean;
   /** Takes only the batch that continues the offsets of the damaged one: a torn write may contain any bytes. */
   readonly mustContinue: boolean;
-  /** Whether the checksum of the batch at a position holds. */
+  /** Whether the batch at a position has a valid checksum. */
   readonly isSound: (position: number) => Steps<boolean>;
 }
 
@@ -30,7 +30,8 @@ export function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch
   const damaged = yield* headerAt(file, damagedAt);
   if (damaged === null && search.mustContinue) return null;
   const continues = (batch: BatchView) => batch.baseOffset === damaged?.nextOffset;
-  // Its length is usually right, and then batches inside its records are not taken for those of the log.
+  // The damaged batch's length is usually right; using it avoids mistaking batches inside its records for batches of
+  // the log.
   if (damaged !== null && checkFrame(damaged.bytes, 0, to - damagedAt) === null) {
     const position = damagedAt + damaged.sizeBytes;
     const next = yield* headerAt(file, position);

@@ -1,8 +1,8 @@
 /**
- * Keeps what a recovery or a repair cuts out of a log beside it, until an operator has seen it: nearly always the piece of a batch whose
- * write a crash has interrupted. The files are named after the segment and the time, such as
- * `00000000000000000042.log.1700000000000.cut`, and Kafka ignores them. Those that do not fit the bounds go, the
- * oldest first.
+ * Keeps the bytes that a recovery or a repair cuts out of a log in files beside the log, until an operator has seen
+ * them. They are nearly always part of a batch whose write a crash interrupted. The files are named after the segment
+ * and the time, such as `00000000000000000042.log.1700000000000.cut`, and Kafka ignores them. Files beyond the limits
+ * are removed, oldest first.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -29,7 +29,7 @@ export class CutRecords {
     this.#directory = directory;
   }
 
-  /** Where everything is that was cut off, for the log line; empty when nothing was. */
+  /** The location of all bytes that were cut off, for the log line; empty when there are none. */
   get place(): string {
     const kept = this.#made.length === 0 ? "" : `; kept in ${this.#made.join(", ")}`;
     return this.#failure === null ? kept : `${kept}; not kept: ${this.#failure}`;

@@ -1,11 +1,14 @@
-/** Learns from the batches of a log which epochs wrote them, where the checkpoint file does not say. */
+/** Reads the leader epochs from the batches of a log, where the checkpoint file lacks them. */
 
 import type { Steps } from "../../core/work/steps.ts";
 import { type EpochEntry, LeaderEpochCache } from "../files/leader_epoch_cache.ts";
 import type { Segment } from "../segments/segment.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
-/** Adds the epochs of consecutive batches. No checksum covers them, so it ignores one that both neighbours contradict. */
+/**
+ * Adds the epochs of consecutive batches. No checksum covers epochs, so an epoch that both neighbours contradict is
+ * ignored.
+ */
 export class EpochLearner {
   readonly #epochs: LeaderEpochCache;
   /** A change of the epoch that waits for the next batch. */
@@ -39,8 +42,8 @@ export class EpochLearner {
 }
 
 /**
- * Completes `epochs` for the offsets from `logStartOffset` to the first that they know, or to `logEndOffset`: the
- * file may be missing, or belong to a log start offset that was lost in a crash. Throws DiskError.
+ * Completes `epochs` for the offsets from `logStartOffset` to their first known offset, or to `logEndOffset`: the file
+ * may be missing, or belong to a log start offset that was lost in a crash. Throws DiskError.
  */
 export function* completeEpochs(
   epochs: LeaderEpochCache,

@@ -36,7 +36,7 @@ export class FoundSegments {
   readonly names: readonly string[];
   readonly #context: LogContext;
   readonly #directory: string;
-  /** The paths of deleted segments. They are the record of that decision until the inventory is. */
+  /** The paths of deleted segments. These files record the deletion until the inventory does. */
   readonly #deleted: string[] = [];
 
   /** Removes what a crash has left half done. Throws DiskError. */
@@ -57,7 +57,7 @@ export class FoundSegments {
     }
     this.list.sort((a, b) => a.baseOffset - b.baseOffset);
     const last = this.list.at(-1);
-    // When the last one was begun is not written anywhere; it was not after it was last written.
+    // The creation time of the last segment is not stored, but it is no later than its last write.
     if (last !== undefined) {
       last.createdMs -= Math.max(0, context.clock.wallMs() - disk.modifiedMs(last.path(LOG_SUFFIX)));
     }
@@ -76,8 +76,8 @@ export class FoundSegments {
   }
 
   /**
-   * The log start offset. Its checkpoint has no checksum, but a clean stop also leaves it in the first leader epoch.
-   * Where the two differ, the lower one counts, so that no record is deleted by a wrong number.
+   * The log start offset. Its checkpoint has no checksum, but a clean stop also stores the offset in the first leader
+   * epoch. If the two differ, the lower one wins, so that a wrong number deletes no record.
    */
   confirmedStart([first]: readonly EpochEntry[], saved: SavedStart): number {
     const { logStartOffset } = saved;
@@ -148,7 +148,8 @@ export class FoundSegments {
     segment.sealed = true;
     segment.firstTimestamp = UNREAD;
     segment.maxTimestamp = NaN;
-    // Somebody has removed the indexes to have them built again, as Kafka does: this one may have been among them.
+    // Somebody has removed the indexes to have them rebuilt, as Kafka would: this index may have been removed with
+    // them.
     if (!names.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX)) segment.abortedTxns = null;
     if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);
     return segment;

@@ -1,4 +1,4 @@
-/** Opens a log: finds its segments, recovers them after an unclean stop, and puts together what describes them. */
+/** Opens a log: finds its segments, recovers them after an unclean stop, and assembles their metadata. */
 
 import type { Uuid } from "../../core/ids.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -36,15 +36,15 @@ export interface OpenLogOptions {
   readonly cleanShutdown: boolean;
   /** True when only the process has ended since the log was written, and not the operating system. */
   readonly isAllWritten?: boolean;
-  /** From `recovery-point-offset-checkpoint`; 0 when it says nothing. */
+  /** From `recovery-point-offset-checkpoint`; 0 when it has no entry. */
   readonly recoveryPoint: number;
-  /** From `log-start-offset-checkpoint`; 0 when it says nothing. */
+  /** From `log-start-offset-checkpoint`; 0 when it has no entry. */
   readonly logStartOffset: number;
   /** True when that file is missing or corrupt. */
   readonly isStartUnknown?: boolean;
-  /** From `replication-offset-checkpoint`; 0 when it says nothing. */
+  /** From `replication-offset-checkpoint`; 0 when it has no entry. */
   readonly highWatermark: number;
-  /** From `cleaner-offset-checkpoint`; 0 when it says nothing. */
+  /** From `cleaner-offset-checkpoint`; 0 when it has no entry. */
   readonly firstDirtyOffset?: number;
   /** Called when a log has lost more than a killed process can lose: it may lack acknowledged records. */
   readonly onLoss?: () => void;
@@ -75,7 +75,7 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
   }
 }
 
-/** Opens a log, and marks what it lacks by its inventory and its checkpoints. */
+/** Opens a log, and marks the data that is missing according to its inventory and its checkpoints. */
 function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOptions): Steps<PartitionLog> {
   const { directory, isRepairable = false, recoveryPoint } = saved;
   const isAllWritten = saved.cleanShutdown || saved.isAllWritten === true;
@@ -120,7 +120,7 @@ function markDamage(
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
   integrity.onDeleted(logStartOffset);
   integrity.isEndProven = options.cleanShutdown && opened.intact;
-  // A power cut may take records above the recovery point; that is no damage.
+  // A power cut may lose records above the recovery point; that does not count as damage.
   const written = options.isAllWritten ? options.highWatermark : 0;
   const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
   const { expectedEnd } = integrity;
@@ -158,13 +158,12 @@ function* assemble(
   const recoveryPoint = opened.isDurable
     ? logEndOffset
     : Math.min(Math.max(options.recoveryPoint, list.at(-1)!.baseOffset), logEndOffset);
-  // The next recovery learns from the batches only what is behind the recovery point.
+  // The next recovery reads epochs only from the batches after the recovery point.
   if ((opened.isDurable || recoveryPoint > options.recoveryPoint) && epochs.isUnsaved()) {
     epochs.noteSaved();
     yield context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
   }
-  // The recovery point will be behind everything, or everything but the last segment, so the repaired files must be
-  // durable there.
+  // The recovery point will move past all segments, or all but the last, so their repaired files must be durable.
   if (!opened.intact && (opened.isDurable || list.length > 1)) yield context.disk.syncDirectory(directory);
   const suspects = [...opened.suspects];
   const { producers, isSaved } = yield* openProducers(context, directory, {
@@ -198,7 +197,7 @@ function namesIn(context: LogContext, directory: string): string[] {
   return context.disk.list(directory).map(({ name }) => name);
 }
 
-/** What the state of a log's producers is put together from. */
+/** The sources of a log's producer state. */
 interface ProducerSources {
   /** The names of all files in the directory, among them the snapshots. */
   readonly names: readonly string[];
@@ -210,7 +209,7 @@ interface ProducerSources {
 
 /**
  * The producers of a log; `isSaved` when a snapshot has all of their state. Saves the indexes of segments that had lost
- * that of aborted transactions. Throws DiskError.
+ * their aborted-transaction index. Throws DiskError.
  */
 function* openProducers(
   context: LogContext,
@@ -293,7 +292,7 @@ interface OpenedSegments {
   readonly nextOffset: number;
   /** True when the index files of the last segment were as they should be. */
   readonly intact: boolean;
-  /** False when the last segment is only written. */
+  /** False when the last segment is written but not synced. */
   readonly isDurable: boolean;
   /** The segments in which a recovery has found damage and kept it. */
   readonly suspects: readonly SuspectSegment[];
@@ -321,7 +320,7 @@ function* openSegments(
       "after a clean shutdown";
     context.report({ kind: "rebuilt", log: baseName(directory), message });
   }
-  // Damage that a clean stop does not explain is looked for in the segment that shows it.
+  // After a clean stop, unexpected damage is searched for in the segment that shows it.
   const from = cleanShutdown ? Math.min(recoveryPoint, active?.baseOffset ?? 0) : recoveryPoint;
   const isAllWritten = !cleanShutdown && options.isAllWritten === true;
   const damageBelow = options.isRepairable !== true
@@ -350,7 +349,7 @@ function* openSegments(
   };
 }
 
-/** The offset behind the last batch of the active segment, or null when its files are not as they should be. */
+/** The offset after the last batch of the active segment, or null when its files are inconsistent. */
 function* resumeCleanly(active: Segment, config: LogConfig): Steps<number | null> {
   if (active.sizeBytes === 0) {
     active.resetIndexes();

@@ -1,7 +1,7 @@
 /**
- * Brings a log's producer state to an offset: from the newest snapshot before it and the batches behind that. On the
- * way it finds the aborted transactions of segments whose index is lost: a marker says how a transaction ended, but
- * only the state knows where it began.
+ * Rebuilds a log's producer state at an offset, from the newest snapshot before that offset and the batches after the
+ * snapshot. It also finds the aborted transactions of segments whose index is lost: a marker says how a transaction
+ * ended, but only the state knows where it began.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -15,7 +15,7 @@ import type { Segment } from "../segments/segment.ts";
 import { TxnIndex } from "../segments/txn_index.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
-/** Told of a damaged batch, with the base offset of its segment. The state is wrong until that is repaired. */
+/** Called for a damaged batch, with the base offset of its segment. The state is wrong until the batch is repaired. */
 export type OnDamage = (reason: string, baseOffset: number) => void;
 
 /** The offsets of the snapshots among the names of a log's files, ascending. */
@@ -28,7 +28,7 @@ export function snapshotOffsets(names: readonly string[]): number[] {
   return offsets.sort((a, b) => a - b);
 }
 
-/** The same for what is in a log's directory now. */
+/** Like `snapshotOffsets`, for the current files in a log's directory. */
 export function snapshotsIn(context: LogContext, directory: string): number[] {
   return snapshotOffsets(context.disk.list(directory).map(({ name }) => name));
 }

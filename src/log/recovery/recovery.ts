@@ -1,13 +1,13 @@
 /**
- * Recovery after an unclean stop: what lies behind the recovery point may be lost, torn or out of order, so every
- * batch is verified from there on, and the log is cut where the first one is torn or has a wrong checksum, or where
- * the power took the end of a segment. What was written beside those batches is not trusted: indexes, epochs and
- * producers follow from them.
+ * Recovery after an unclean stop. Data after the recovery point may be lost, torn or out of order, so every batch from
+ * there on is verified. The log is truncated at the first batch that is torn or has a wrong checksum, or where a power
+ * cut lost the end of a segment. The auxiliary files for those batches are not trusted: indexes, epochs and producers
+ * are rebuilt from the batches.
  *
- * Where only the process was killed, the operating system has all that it had written: then the headers are read, to
- * build the indexes and to find a last batch that is not whole, and nobody waits for checksums and the disk.
+ * If only the process was killed, the operating system has all written data. Then only the headers are read, to build
+ * the indexes and to find an incomplete last batch, and nothing waits for checksums or the disk.
  *
- * A fault that no crash explains is damage. The batches behind it stay, and its segment is left to a repair.
+ * A fault that no crash explains is damage. The batches after it stay, and its segment is left to a repair.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -31,9 +31,9 @@ import { scanBatches, type ScanFault } from "./segment_scan.ts";
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
 const OFFSET_BYTES = 8;
-/** How much is written again at a time. */
+/** The size of one rewrite. */
 const REWRITE_BYTES = 1024 * 1024;
-/** How much may wait for the disk then: behind a whole segment everybody else's writes would have to wait, too. */
+/** The limit of unsynced bytes during a rewrite: a whole unsynced segment would delay all other writes too. */
 const UNSYNCED_BYTES = 16 * REWRITE_BYTES;
 
 export interface RecoveryOptions {
@@ -42,7 +42,7 @@ export interface RecoveryOptions {
   readonly directory: string;
   readonly recoveryPoint: number;
   readonly epochs: LeaderEpochCache;
-  /** Whether everything is there that was written, synced or not; only the last write may have been cut short. */
+  /** Whether all written data is present, synced or not; only the last write may be incomplete. */
   readonly isAllWritten: boolean;
   /** No crash explains a fault below this offset. 0 for a log that is never repaired. */
   readonly damageBelow: number;
@@ -57,14 +57,14 @@ export interface SuspectSegment {
 export interface RecoveredSegments {
   /** The remaining segments, ascending; may be empty. */
   readonly segments: Segment[];
-  /** The offset behind the last batch; null when there is no segment. */
+  /** The offset after the last batch; null when there is no segment. */
   readonly nextOffset: number | null;
   readonly scannedBytes: number;
   readonly cutBytes: number;
   readonly segmentsRemoved: number;
-  /** Whether everything is durable, and not only what lies before the last segment. */
+  /** Whether everything is durable, including the last segment. */
   readonly isDurable: boolean;
-  /** Only the last batch was cut, which was not whole: a process that is killed while it writes leaves one. */
+  /** Only an incomplete last batch was truncated, as left by a process that is killed during a write. */
   readonly isTorn: boolean;
   /** Segments that were kept with damaged bytes, or with a batch whose offset or leader epoch does not fit. */
   readonly suspects: readonly SuspectSegment[];
@@ -76,18 +76,18 @@ export interface RecoveredSegments {
 interface RecoveredSegment {
   readonly nextOffset: number;
   readonly end: number;
-  /** Where the last batch ends that lies below the recovery point. */
+  /** The end of the last batch below the recovery point. */
   readonly unflushedFrom: number;
   /** No offset is missing: nothing here was compacted. */
   readonly isDense: boolean;
   /** Why the batch at {@link end} is not sound; null when all are. */
   readonly fault: ScanFault | null;
   readonly oddity: string | null;
-  /** Where the last batch begins that is in place. */
+  /** The start of the last correctly placed batch. */
   readonly lastAt: number;
 }
 
-/** Verifies and cuts the segments from the recovery point on, and rebuilds their indexes. Throws DiskError. */
+/** Verifies and truncates the segments from the recovery point on, and rebuilds their indexes. Throws DiskError. */
 export function* recoverSegments(
   segments: readonly Segment[],
   options: RecoveryOptions,
@@ -106,7 +106,8 @@ export function* recoverSegments(
   for (const [index, segment] of segments.entries()) {
     const next = segments[index + 1];
     kept.push(segment);
-    // The recovery point may have got to where a segment ends before that was sealed, and its index files saved.
+    // The recovery point may have reached the end of a segment before that segment was sealed and its index files were
+    // saved.
     if (next !== undefined && next.baseOffset < recoveryPoint) {
       nextOffset = next.baseOffset;
       continue;
@@ -181,9 +182,10 @@ function* removeFollowing(
 }
 
 /**
- * The missing offsets between a segment and the next after a power cut: a segment may lose its end without a trace
- * when the next one had already started. Compaction leaves gaps too, but not after a segment without gaps inside. An
- * index file is written when everything before it is durable, so one after the gap shows another reason.
+ * The offsets lost between a segment and the next in a power cut: a segment may lose its end without a trace when the
+ * next one had already started. Compaction leaves gaps too, but not after a segment without internal gaps. An index
+ * file is written only when everything before it is durable, so an index file after the gap shows that the gap has
+ * another cause.
  */
 function lostBetween(
   found: RecoveredSegment,
@@ -191,7 +193,7 @@ function lostBetween(
   { context, isAllWritten }: RecoveryOptions,
 ): string | null {
   const lostCount = (following[0]?.baseOffset ?? 0) - found.nextOffset;
-  // No segment holds more offsets than that, so it has not lost them.
+  // A segment cannot hold more offsets than that, so such a gap is not a loss.
   if (isAllWritten || !found.isDense || lostCount <= 0 || lostCount > MAX_RELATIVE_OFFSET) return null;
   if (following.some((segment) => context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX)))) return null;
   return `offsets ${found.nextOffset} to ${found.nextOffset + lostCount - 1} are missing`;
@@ -199,14 +201,14 @@ function lostBetween(
 
 type SegmentRecovery = RecoveryOptions & { readonly endOffset: number };
 
-/** Where everything was written the headers are enough, unless one of them looks wrong. */
+/** If all written data is present, the headers are enough, unless one of them looks wrong. */
 function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
   if (options.isAllWritten) {
     const { epochs } = options;
     const known = epochs.entries.slice();
     const found = yield* scanAndIndex(segment, { ...options, checkCrc: false });
     if (options.damageBelow === 0) return found;
-    // The end of the log rests on the header of the last batch.
+    // The log end offset depends on the header of the last batch.
     const last = yield* scanBatches(segment, { from: found.lastAt, checkCrc: true, onBatch() {} });
     if (found.fault === null && found.oddity === null && found.isDense && last.fault === null) return found;
     epochs.clear();
@@ -217,7 +219,7 @@ function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<Reco
 
 /**
  * Verifies the batches of one segment, which ends before `endOffset`, and builds its indexes and the epochs from them.
- * No checksum covers offsets and epochs: whatever they are, a batch with a right checksum stays.
+ * No checksum covers offsets and epochs, so a batch with a valid checksum stays, whatever their values.
  */
 function* scanAndIndex(
   segment: Segment,
@@ -260,7 +262,8 @@ function* scanAndIndex(
         epochs.add(epoch, baseOffset);
       }
       if (batch.isControl && batch.producerId >= 0) hasMarkers = true;
-      // Open and aborted transactions follow from these. A wrong producer id would open one that never ends.
+      // Open and aborted transactions are derived from these batches. A wrong producer id would open a transaction that
+      // never ends.
       const isOfTransaction = batch.isControl || batch.isTransactional && wholeBatch;
       if (isOfTransaction && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
         const kind = batch.isControl ? "control" : "transactional";
@@ -288,9 +291,9 @@ function* scanAndIndex(
 }
 
 /**
- * Whether a power cut took the first bytes of a batch, which lay in the sector before the others: its offset, and of its
- * length only what is 0. They are 0 where the file was extended, and no checksum tells. `expected` is the offset that
- * the batch had.
+ * Whether a power cut lost the first bytes of a batch, which lay in the sector before the rest: its offset, and only
+ * zero bytes of its length. Lost bytes read as 0 where the file was extended, and no checksum covers them. `expected`
+ * is the batch's original offset.
  */
 function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
   const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
@@ -326,8 +329,8 @@ function* finishSegment(
 }
 
 /**
- * Writes bytes where they are already. A system that failed to sync them for an earlier process may have kept them in
- * memory as if they were on the disk: it would have nothing to do for the next sync, and lose them with the power.
+ * Rewrites bytes in place. An operating system that failed to sync them for an earlier process may have kept them in
+ * memory as if they were on disk. The next sync would then skip them, and a power cut would lose them.
  */
 function* rewrite(
   file: DiskFile,
@@ -344,7 +347,10 @@ function* rewrite(
   }
 }
 
-/** The same for the size of the last segment: otherwise the bytes that were cut off could come back. */
+/**
+ * Rewrites the size of the last segment for the same reason as `rewrite`: otherwise the truncated bytes could come
+ * back.
+ */
 function renewSize(file: DiskFile, size: number): void {
   file.truncate(size + 1);
   file.truncate(size);

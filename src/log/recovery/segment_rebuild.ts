@@ -25,13 +25,13 @@ export function* rebuildIndexes(
 }
 
 export interface ResumedSegment extends ScanResult {
-  /** The offset behind the last batch; the base offset when there is none. */
+  /** The offset after the last batch; the base offset when there is none. */
   readonly nextOffset: number;
 }
 
 /**
- * Prepares a segment, whose indexes are loaded and may reach too far, to be written again: cuts the indexes to its
- * size and reads what lies behind the last entry. Throws DiskError.
+ * Prepares a segment for further appends. Its indexes are loaded and may reach too far, so this truncates them to the
+ * segment's size and reads the batches after the last entry. Throws DiskError.
  */
 export function* resumeSegment(segment: Segment): Steps<ResumedSegment> {
   const from = segment.cutIndexesToSize();

@@ -22,25 +22,25 @@ import type { Segment } from "../segments/segment.ts";
 
 /** How much of a file is held at a time. A batch that is larger is checked piece by piece. */
 const WINDOW_BYTES = 1024 * 1024;
-/** Where headers are enough, no more than that is read of a batch that is larger, in bytes. */
+/** When headers are enough, at most this many bytes of a larger batch are read. */
 const LARGE_BATCH_BYTES = 64 * 1024;
 const HEADER_READ_BYTES = 4096;
 
 export interface ScanOptions {
   /** Where a batch begins. */
   readonly from: number;
-  /** Where the bytes end that may be read. */
+  /** The end of the bytes that may be read. */
   readonly to: number;
   /** Verify checksums. False by default. */
   readonly checkCrc?: boolean;
-  /** Of batches above 64 KiB only the header is wanted, and `wholeBatch` is false. Not with `checkCrc`. */
+  /** For batches above 64 KiB, reads only the header, and `wholeBatch` is false. Cannot be combined with `checkCrc`. */
   readonly headersOnly?: boolean;
   /**
    * Called for every sound batch with its position in the file; false ends the scan. The view is valid during the
    * call, and of a batch larger than 1 MiB it holds the header only (`wholeBatch` false).
    */
   readonly onBatch: (batch: BatchView, position: number, wholeBatch: boolean) => boolean | void;
-  /** The offsets that may come. Batches that are out of place among them are stepped over; none is by default. */
+  /** The expected offsets. Batches that are misplaced among them are skipped; by default none is skipped. */
   readonly order?: ScanOrder;
   /** Called for damaged bytes; true continues with the next sound batch, if there is one. By default the scan ends. */
   readonly onFault?: ((fault: ScanFault) => boolean) | undefined;
@@ -51,7 +51,7 @@ export interface ScanOptions {
 }
 
 export interface ScanOrder {
-  /** No batch begins before it; null when the first one is known to be in place. */
+  /** No batch begins before this offset; null when the first batch is known to be correctly placed. */
   readonly nextOffset: number | null;
   /** No batch reaches it. */
   readonly endOffset: number;
@@ -61,7 +61,7 @@ export interface ScanOrder {
 export type ScanFault = BatchFault | "torn offset";
 
 export interface ScanResult {
-  /** Where the last sound batch ends that was accepted. */
+  /** The end of the last valid batch that was accepted. */
   readonly end: number;
   /** Why the batch there is not sound; null when the scan reached `to` or `onBatch` ended it. */
   readonly fault: ScanFault | null;
@@ -78,9 +78,9 @@ class Scan {
   #windowLength = 0;
   /** Whether only headers are read at the moment. */
   #isShort = false;
-  /** Where the last batch ends that is in place. */
+  /** The end offset of the last correctly placed batch. */
   #nextOffset: number | null;
-  /** Where the last batch begins whose length no checksum has confirmed; null for none. */
+  /** The start of the last batch whose length no checksum has confirmed; null for none. */
   #unverifiedAt: number | null = null;
 
   constructor(file: Pick<DiskFile, "read">, options: ScanOptions) {
@@ -148,7 +148,7 @@ class Scan {
         : inWindow
         ? this.#checkHere(at, size)
         : yield* this.#checkLarge(position, size);
-      // The next one is probably as large.
+      // The next batch is probably just as large.
       this.#isShort = isSkipped;
       if (fault !== null) return { end: position, fault };
       this.#view.at = position - this.#windowAt;
@@ -249,7 +249,7 @@ export function scanSegment(file: Pick<DiskFile, "read">, options: ScanOptions):
 }
 
 export interface SegmentScanOptions extends Omit<ScanOptions, "from" | "to" | "order"> {
-  /** Where a batch begins that an index entry names; the start of the segment by default. */
+  /** The start of a batch from an index entry; the start of the segment by default. */
   readonly from?: number;
   /** Where the next segment begins, or the log ends; no batch reaches it. */
   readonly endOffset?: number | undefined;

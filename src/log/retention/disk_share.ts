@@ -1,11 +1,11 @@
 /**
- * Divides a part of a disk among the logs on it (`retention.disk.percent`): each may take the same, and what small
- * logs leave of their share goes to the others. So adding a partition takes a little from those that have most.
+ * Divides a part of a disk among the logs on it (`retention.disk.percent`). Each log gets an equal share, and the space
+ * that small logs do not use goes to the others. So adding a partition takes a little from the largest logs.
  */
 
 /**
- * The most that any one of `sizes` may take so that all together take no more than `budget`: Infinity when they do
- * so already. (Max-min fairness.)
+ * The largest cap on each of `sizes` that keeps their total within `budget` (max-min fairness); Infinity when the total
+ * already fits.
  */
 export function fairCap(sizes: readonly number[], budget: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);

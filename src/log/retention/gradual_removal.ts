@@ -1,19 +1,19 @@
 /**
- * Removes large files piece by piece, in other threads. The system frees the memory and the blocks of a file when the
- * last piece of it goes, and everything else that uses the disk waits meanwhile: measured 72 ms for 128 MiB and 114 ms
- * for 512 MiB, beside 1 to 4 ms for 4 MiB, and up to 25 ms even for little where the file system tells its device of
- * freed blocks.
+ * Removes large files piece by piece, in other threads. The operating system frees a file's memory and blocks when its
+ * last piece is removed, and all other users of the disk wait meanwhile. Measured: 72 ms for 128 MiB and 114 ms for 512
+ * MiB, compared with 1 to 4 ms for 4 MiB; up to 25 ms even for small sizes when the file system reports freed blocks to
+ * its device.
  */
 
 import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 
 /**
- * Files are cut at multiples of this size, that of the largest page in Linux's cache. A cut inside a page fills its
- * rest with zeros, and a socket that was given this page by sendfile would then deliver the zeros.
+ * Files are truncated at multiples of this size, the largest page size in Linux's cache. A truncation inside a page
+ * fills the rest of it with zeros, and a socket that was given this page by sendfile would then deliver the zeros.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
-/** How long others have the disk and the loop for themselves after each piece. */
+/** The pause after each piece, in which other work has the disk and the event loop. */
 const PAUSE_MS = 16;
 
 /** Shrinks a file piece by piece while `isWanted` allows it. Throws DiskError. */

@@ -31,7 +31,7 @@ function isDoubtful(value: unknown): value is DoubtfulTime {
   return isFields(value) && ["fromMs", "byMs", "leftMs"].every((name) => Number.isFinite(value[name]));
 }
 
-/** How often the time that is left is written again. */
+/** The interval for saving the remaining time again. */
 const WRITE_MS = 3_600_000;
 
 /** Saves in each data directory the jumps of the clock that do not count yet. */
@@ -47,7 +47,7 @@ export class DoubtfulTimeFiles {
     this.#written = doubtful;
   }
 
-  /** Writes when there is something new. A disk that fails is noticed by the logs on it. */
+  /** Writes the files when something has changed. A disk failure is detected by the logs on that disk. */
   async update({ doubtful }: RetentionClock): Promise<void> {
     const isKnown = doubtful.length === this.#written.length &&
       doubtful.every(({ byMs, leftMs }, index) => {

@@ -1,7 +1,7 @@
 /**
- * Retention: which of a log's oldest segments have become too old or too much (KIP-58's delete policy). Only whole
- * segments go, and only what is replicated: nothing at or behind the high watermark. Where segments are copied to a
- * store, this is the retention of the disk.
+ * Retention: finds the oldest segments of a log that exceed its time or size limit (KIP-58's delete policy). Only
+ * whole, replicated segments are removed: nothing at or after the high watermark. With remote storage, this is the
+ * local retention.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -23,7 +23,7 @@ export interface RetentionOptions {
   readonly maxBytes?: number;
 }
 
-/** How long removed segments stay when the disk needs their place, whatever `file.delete.delay.ms` says. */
+/** How long removed segments stay when the disk needs their space, regardless of `file.delete.delay.ms`. */
 const URGENT_DELETE_DELAY_MS = 1000;
 
 /** Removes the segments that exceed the limits of the log's configuration. Returns the bytes removed. */
@@ -56,7 +56,7 @@ async function removeOld(
     loop: log.context,
     what: "log: retention",
   });
-  // Meanwhile the log may have been cut, or be about to be.
+  // Meanwhile the log may have been truncated, or a truncation may be starting.
   if (log.isBusy || log.truncations !== truncations) return;
   const tooMuch = retentionBytes < 0 ? 0 : endOfSurplus(log, log.sizeBytes - retentionBytes);
   const end = Math.max(tooOld, tooMuch);
@@ -72,8 +72,8 @@ async function removeOld(
 }
 
 /**
- * Closes the segment that is written when the disk need not keep it any more: only closed segments are copied to a
- * store, and only then may it go.
+ * Rolls the active segment when the disk need not keep it any more: only closed segments are copied to a store, and a
+ * segment may be removed only after that.
  */
 async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
   const { active, config: { retentionMs, retentionBytes } } = log;
@@ -87,12 +87,13 @@ async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs"
   }
 }
 
-/** The offset behind the last of the oldest segments whose records are all older than `limitMs`. */
+/** The offset after the last of the oldest segments whose records are all older than `limitMs`. */
 function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // The age of missing records is unknown, and a backup may bring them back: they go with later ones that are too old.
+    // The age of missing records is unknown, and a backup may bring them back, so they are removed only with later
+    // records that have expired.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
@@ -103,8 +104,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
 }
 
 /**
- * The offset behind the last of the oldest segments that together take no more than `surplusBytes`: as in Kafka,
- * `retention.bytes` are what is kept at least.
+ * The offset after the oldest segments that together take no more than `surplusBytes`: as in Kafka, at least
+ * `retention.bytes` are kept.
  */
 function endOfSurplus(log: PartitionLog, surplusBytes: number): number {
   let end = 0;
@@ -117,7 +118,7 @@ function endOfSurplus(log: PartitionLog, surplusBytes: number): number {
   return end;
 }
 
-/** The offset behind the fewest of the oldest segments that together take at least `excessBytes`. */
+/** The offset after the fewest oldest segments that together take at least `excessBytes`. */
 function endOfExcess(log: PartitionLog, excessBytes: number): number {
   let end = 0;
   let left = excessBytes;
@@ -130,8 +131,8 @@ function endOfExcess(log: PartitionLog, excessBytes: number): number {
 }
 
 /**
- * The time of a segment's newest record. Where compaction has left no record it is that of a removed one, and where
- * records have no timestamps that of the last write.
+ * The time of a segment's newest record. If compaction has left no record, the time of a removed record; if records
+ * have no timestamps, the time of the last write.
  */
 export async function newestMs(log: PartitionLog, segment: Segment): Promise<number> {
   let largestMs = await largestTimestamp(log, segment);
@@ -140,7 +141,7 @@ export async function newestMs(log: PartitionLog, segment: Segment): Promise<num
   return timestampMs >= 0 ? Number(timestampMs) : log.context.disk.modifiedMs(segment.path(LOG_SUFFIX));
 }
 
-/** Compares a time index with the last batches of its segment, because a wrong one would make them expire. */
+/** Compares a time index with the last batches of its segment, because a corrupt index would make them expire. */
 async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Long> {
   const { segments, config, context } = log;
   const { offsets } = await segments.ensureIndexes(segment, config.indexIntervalBytes);
@@ -157,8 +158,8 @@ async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Lo
 }
 
 /**
- * The same as {@link newestMs}, but at most the time of the segment's last write. The disk of a tiered log goes by it: records with
- * timestamps in the future would stay there although the store has them.
+ * Like {@link newestMs}, but no later than the segment's last write. Local retention of a tiered log uses it: otherwise
+ * records with future timestamps would stay on the disk although the store has them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);
@@ -166,8 +167,8 @@ export async function writtenMs(log: PartitionLog, segment: Segment): Promise<nu
 }
 
 /**
- * A segment may go when all of it is replicated, and copied where that is wanted, unless it is the empty one that is
- * written next.
+ * A segment may be removed when all of it is replicated and, with remote storage, copied. The empty active segment
+ * always stays.
  */
 function mayGo(log: PartitionLog, segment: Segment): boolean {
   if (segment === log.active && segment.sizeBytes === 0) return false;

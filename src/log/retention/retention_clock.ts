@@ -16,7 +16,7 @@ export interface DoubtfulTime {
   /** The time at which the clock has jumped. */
   readonly fromMs: number;
   readonly byMs: number;
-  /** How long it still does not count. */
+  /** The remaining time until the jump counts. */
   readonly leftMs: number;
 }
 
@@ -36,7 +36,7 @@ interface Jump {
 export class RetentionClock {
   readonly #clock: Clock;
   readonly #onJump: (byMs: number) => void;
-  /** How far the wall clock was ahead of the monotonic one when it was last looked at. */
+  /** How far the wall clock was ahead of the monotonic clock at the last check. */
   #aheadMs: number;
   /** The jumps ahead that do not count yet, the oldest first. */
   #jumps: Jump[];
@@ -60,7 +60,7 @@ export class RetentionClock {
     return limitMs;
   }
 
-  /** Notes jumps of the clock; the time without those that do not count yet, in Unix milliseconds. */
+  /** Records jumps of the clock. Returns the time in Unix milliseconds, without the jumps that do not count yet. */
   look(): number {
     const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()];
     const byMs = wallMs - monotonicMs - this.#aheadMs;
@@ -80,7 +80,7 @@ export class RetentionClock {
     return this.#jumps.map(({ untilMs, ...jump }) => ({ ...jump, leftMs: untilMs - monotonicMs }));
   }
 
-  /** A clock that is set back takes back the last jumps. */
+  /** Setting the clock back cancels the most recent jumps. */
   #takeBack(byMs: number): void {
     let leftMs = byMs;
     for (const jump of this.#jumps.toReversed()) {

@@ -17,7 +17,7 @@ const MIN_SEGMENT_BYTES = 64 * 1024;
 export class RetentionRunner {
   /** `log.retention.disk.percent` now; null when it sets no limit. */
   diskPercent: () => number | null = () => null;
-  /** The time by which records are too old, here and in remote storage. */
+  /** The clock that decides when records expire, locally and in remote storage. */
   readonly clock: RetentionClock;
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
@@ -50,7 +50,7 @@ export class RetentionRunner {
     }
   }
 
-  /** Removes from the largest logs what they take beyond their share of the disk. */
+  /** Removes data from the largest logs that exceed their share of the disk. */
   async runShares(): Promise<void> {
     this.clock.look();
     await this.#clockFiles.update(this.clock);

@@ -5,14 +5,14 @@
 
 import type { BatchView } from "../../records/batch.ts";
 
-/** The offsets of a batch. How many it takes is covered by its checksum. */
+/** The offsets of a batch. The checksum covers the number of offsets. */
 export type BatchOffsets = Pick<BatchView, "baseOffset" | "lastOffset" | "lastOffsetDelta" | "isWrapper">;
 
 /** Offsets that no batch has so far. */
 export interface OffsetGap {
-  /** Where the batches before end. */
+  /** The end offset of the preceding batches. */
   readonly from: number;
-  /** The first offset that is another's. */
+  /** The first offset after the gap, which is already in use. */
   readonly to: number;
 }
 
@@ -25,8 +25,8 @@ export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: num
 }
 
 /**
- * Whether a batch is out of place between those before it and the end of its segment. `followingOffset` is where the
- * batch behind it begins, null when there is none; it matters only for a batch that leaves a gap.
+ * Whether a batch's offsets do not fit between the preceding batches and the end of its segment. `followingOffset` is
+ * where the next batch begins, or null; it matters only for a batch that leaves a gap.
  */
 export function isMisplaced(
   batch: BatchOffsets,
@@ -41,7 +41,10 @@ export function isMisplaced(
     lastOffsetDelta < followingOffset - from;
 }
 
-/** The misplaced batches since the last one in place, until it shows whether offsets are missing where they lie. */
+/**
+ * The misplaced batches since the last correctly placed batch, kept until it is clear whether offsets are missing at
+ * their position.
+ */
 export class MisplacedBatches {
   #smallestDelta = Infinity;
   /** The offsets in their headers. */
@@ -59,7 +62,7 @@ export class MisplacedBatches {
     return this.#lastOffset + 1;
   }
 
-  /** Whether one of them has, or should have, offsets that are missing in `gap`. Forgets them. */
+  /** Whether one of these batches has, or should have, offsets that are missing in `gap`. Clears the batches. */
   mayFill({ from, to }: OffsetGap): boolean {
     const hasRoom = this.#smallestDelta < to - from;
     const hasSome = from < to && this.#baseOffset < to && this.#lastOffset >= from;

@@ -1,4 +1,4 @@
-/** The segments of a log: an ascending list of which the last is written. */
+/** The segments of a log, in ascending order; the last one is active. */
 
 import { assert } from "../../core/assert.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -33,11 +33,13 @@ export class LogSegments {
   /** Segments whose files are still to be removed. */
   readonly #removed = new Set<Segment>();
   /**
-   * The last removed segment for each base offset: the files with these names are its own, and not those of earlier
-   * ones.
+   * The last removed segment for each base offset: the files with these names belong to it, not to earlier segments.
    */
   readonly #lastRemoved = new Map<number, Segment>();
-  /** The last snapshot of removed segments stays until the next ones go: newer ones may not be written yet. */
+  /**
+   * The last snapshot of the removed segments stays until more segments are removed: newer snapshots may not be written
+   * yet.
+   */
   #lastSnapshot: number[] = [];
   /** The removal of files, one after the other, however many are due at once. */
   #removal: Promise<void> = Promise.resolve();
@@ -77,13 +79,15 @@ export class LogSegments {
     this.#sizeBytes += bytes;
   }
 
-  /** The number of the segment that begins at or before `offset`; 0 when none does. */
+  /** The index of the segment that begins at or before `offset`; 0 when none does. */
   indexOf(offset: number): number {
     const begun = partitionPoint(this.#list.length, (index) => this.#list[index]!.baseOffset <= offset);
     return Math.max(0, begun - 1);
   }
 
-  /** The segment that begins behind the beginning of `segment`, which may be out of the log by now, or undefined. */
+  /**
+   * The next segment that begins after the start of `segment`, or undefined. `segment` may have left the log by now.
+   */
   after(segment: Segment): Segment | undefined {
     const at = this.indexOf(segment.baseOffset);
     const found = this.#list[at];
@@ -99,8 +103,8 @@ export class LogSegments {
   }
 
   /**
-   * The indexes of `segment`, loaded or built if need be. Others may push them out of its memory before the caller goes on.
-   * Throws DiskError.
+   * The indexes of `segment`, loaded or built if necessary. They may be evicted from memory before the caller
+   * continues. Throws DiskError.
    */
   async ensureIndexes(segment: Segment, indexIntervalBytes: number): Promise<SegmentIndexes> {
     const building = this.#building.get(segment);
@@ -143,7 +147,7 @@ export class LogSegments {
     }
   }
 
-  /** Cuts the active segment's file. Throws DiskError. */
+  /** Truncates the active segment's file. Throws DiskError. */
   cutActive(sizeBytes: number): void {
     this.#sizeBytes -= this.active.sizeBytes - sizeBytes;
     this.active.truncate(sizeBytes);
@@ -209,15 +213,15 @@ export class LogSegments {
       }
       return true;
     } catch (error) {
-      // What the disk does not let go now is removed when the log is next opened.
+      // Files that cannot be removed now are removed when the log is next opened.
       if (!(error instanceof DiskError)) throw error;
       return false;
     }
   }
 
   /**
-   * Puts a compacted segment, whose files are named `.swap`, in the place of some neighbours, which get the names of
-   * removed ones. Throws DiskError; then nothing has changed.
+   * Replaces some adjacent segments with a compacted segment whose files are named `.swap`. The old segments are
+   * renamed as removed. Throws DiskError; then nothing has changed.
    */
   replace(old: readonly Segment[], compacted: Segment, delayMs: number): void {
     const at = this.#list.indexOf(old[0]!);
@@ -238,8 +242,8 @@ export class LogSegments {
   }
 
   /**
-   * Removes the segments that end at or before `offset()`, and the snapshots of producers that were made where they
-   * begin, some with each step: it may be thousands, and each costs several calls to the disk. Throws DiskError.
+   * Removes the segments that end at or before `offset()`, and the producer snapshots at their base offsets. Removes a
+   * few per step, because there may be thousands and each costs several disk calls. Throws DiskError.
    */
   *removeBefore(offset: () => number, delayMs: number): Generator<void> {
     for (let gone = this.#firstBefore(offset()); gone.length > 0; gone = this.#firstBefore(offset())) {
@@ -251,7 +255,7 @@ export class LogSegments {
     }
   }
 
-  /** A few of the segments that end at or before `offset`, the oldest. */
+  /** The oldest few of the segments that end at or before `offset`. */
   #firstBefore(offset: number): Segment[] {
     let count = 0;
     while (
@@ -272,8 +276,8 @@ export class LogSegments {
 }
 
 /**
- * Writes indexes that were built. False when there is no room for them: they are in memory, and are built again when
- * they have left it. Throws DiskError.
+ * Writes indexes that were built. False when the disk has no room: they are then only in memory, and are rebuilt after
+ * eviction. Throws DiskError.
  */
 export async function isSaved(segment: Segment): Promise<boolean> {
   try {
@@ -293,7 +297,7 @@ export function createSegment(context: LogContext, directory: string, baseOffset
     createdMs: context.clock.monotonicMs(),
   });
   segment.resetIndexes();
-  // A file may be left from a log that was cut back.
+  // A file may be left over from a truncation of the log.
   if (segment.file().size > 0) segment.file().truncate(0);
   return segment;
 }

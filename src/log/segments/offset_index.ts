@@ -81,7 +81,7 @@ export class OffsetIndex {
     return entry < 0 ? 0 : this.positionAt(entry);
   }
 
-  /** Drops the entries of batches at or behind `position`. */
+  /** Drops the entries of batches at or after `position`. */
   truncateToPosition(position: number): void {
     while (this.#count > 0 && this.positionAt(this.#count - 1) >= position) this.#count--;
   }
@@ -95,8 +95,8 @@ export class OffsetIndex {
   }
 
   /**
-   * Reads the content of a file for a segment of `segmentBytes`; null when it is not the index of such a segment:
-   * a torn entry, offsets or positions that do not ascend, a position behind the end.
+   * Decodes an index file for a segment of `segmentBytes`. Null when it is invalid for such a segment: a torn entry,
+   * offsets or positions that do not ascend, or a position past the end.
    */
   static decode(baseOffset: number, bytes: Uint8Array, segmentBytes: number): OffsetIndex | null {
     if (bytes.length % OFFSET_INDEX_ENTRY_BYTES !== 0) return null;

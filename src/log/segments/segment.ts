@@ -25,13 +25,13 @@ import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from "./time_index.ts";
 import { TxnIndex } from "./txn_index.ts";
 
 /**
- * In which order the files get other names. The log itself is last: a crash meanwhile leaves it with its old name, and
- * indexes can be built again.
+ * The order in which the files are renamed. The log itself is last: a crash meanwhile leaves it with its old name, and
+ * indexes can be rebuilt.
  */
 const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
 /**
- * The same for a segment that nothing replaces. Its batches alone do not tell which transactions were aborted, so that
- * file goes after the log.
+ * The rename order for a segment that nothing replaces. Its batches alone do not show which transactions were aborted,
+ * so that index is renamed after the log.
  */
 export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX, TXN_INDEX_SUFFIX];
 
@@ -39,7 +39,7 @@ export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX,
 const TRUST_MS = 10 * 60_000;
 /** How often a file that is being read is checked for changes by others. */
 const REVIEW_INTERVAL_MS = 1000;
-/** The times of files and of this process are not equally exact. */
+/** File times and this process's clock differ in precision. */
 const CLOCK_SLACK_MS = 10;
 
 /** Both indexes of a segment, which are built and dropped together. */
@@ -56,7 +56,7 @@ export interface IndexedBatch {
   readonly recordsCount: number;
 }
 
-/** A segment was asked for its file after it was removed from its log: nothing is wrong with the disk. */
+/** A segment's file was requested after the segment was removed from its log; the disk has not failed. */
 class SegmentRemovedError extends DiskError {
   constructor(path: string) {
     super("not-found", path, `open ${path}: the segment was removed`);
@@ -92,7 +92,7 @@ export class Segment implements Poolable {
   pins = 0;
   /** While positive, the indexes are not saved yet and stay in memory. The file may be closed. */
   indexPins = 0;
-  /** Where the bytes begin that this process has written. The bytes before may have changed on the disk. */
+  /** The start of the bytes that this process has written. Earlier bytes may have changed on the disk. */
   writtenFrom: number;
 
   readonly #disk: Disk;
@@ -106,7 +106,10 @@ export class Segment implements Poolable {
   /** A range that was read and verified. */
   #checkedFrom = 0;
   #checkedTo = 0;
-  /** When this process last wrote the file or began to verify it, and last looked at its time; Unix milliseconds. */
+  /**
+   * When this process last wrote the file or began to verify it, and when it last checked the file's time; in Unix
+   * milliseconds.
+   */
   #trustedSinceMs = 0;
   #reviewedMs = 0;
 
@@ -173,7 +176,7 @@ export class Segment implements Poolable {
   #isModified(nowMs: number): boolean {
     try {
       const modifiedMs = this.#disk.modifiedMs(this.path(LOG_SUFFIX)) - CLOCK_SLACK_MS;
-      // A time in the future is that of a file server's clock, and tells nothing.
+      // A time in the future comes from a file server's clock, and means nothing.
       return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
     } catch (error) {
       // The read that verifies the bytes reports a failing disk.
@@ -245,7 +248,7 @@ export class Segment implements Poolable {
     this.#trustedSinceMs = this.#clock.wallMs();
   }
 
-  /** Notes a batch that lies at `position` of the active segment, in Kafka's rhythm of index entries. */
+  /** Records a batch at `position` of the active segment, adding index entries at the same intervals as Kafka. */
   indexBatch(batch: IndexedBatch, position: number, indexIntervalBytes: number): void {
     const { offsets, times } = this.indexes!;
     if (position === 0) this.firstTimestamp = batch.maxTimestamp;
@@ -266,8 +269,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Drops index entries of batches that are not there any more. Returns the position of the last one that is left,
-   * up to which the largest timestamp is known.
+   * Drops the index entries of batches that no longer exist. Returns the position of the last remaining entry, up to
+   * which the largest timestamp is known.
    */
   cutIndexesToSize(): number {
     const { offsets, times } = this.indexes!;
@@ -302,7 +305,7 @@ export class Segment implements Poolable {
     const offsets = OffsetIndex.decode(this.baseOffset, offsetBytes, this.sizeBytes);
     const times = TimeIndex.decode(this.baseOffset, timeBytes);
     if (offsets === null || times === null) return false;
-    // Where no record has a timestamp the file is rightly empty, as those that were built will tell.
+    // If no record has a timestamp, an empty file is correct; the rebuilt indexes will show that.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
     this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });
@@ -329,7 +332,7 @@ export class Segment implements Poolable {
     }
   }
 
-  /** Reads the largest timestamp from the end of the time index file; false when that does not tell. */
+  /** Reads the largest timestamp from the end of the time index file; false when the file does not provide it. */
   readMaxTimestamp(): boolean {
     const path = this.path(TIME_INDEX_SUFFIX);
     if (!this.#disk.exists(path)) return false;
@@ -348,8 +351,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Takes the aborted transactions from their file; null when that cannot be right. Of an empty file a power cut may have
-   * left no more than the name. Throws DiskError.
+   * Loads the aborted transactions from their file; null when the file is invalid. An empty file may be one of which a
+   * power cut left only the name. Throws DiskError.
    */
   loadAbortedTxns(): void {
     const bytes = readIfPresent(this.#disk, this.path(TXN_INDEX_SUFFIX));
@@ -365,14 +368,14 @@ export class Segment implements Poolable {
     await this.#saveIndex(TIME_INDEX_SUFFIX, indexes.times.encode(), options.sync);
     const { abortedTxns } = this;
     if (abortedTxns === null) return;
-    // There may have been some.
+    // The segment may have had aborted transactions before.
     if (abortedTxns.count === 0 && !this.#disk.exists(this.path(TXN_INDEX_SUFFIX))) return;
     await this.#saveIndex(TXN_INDEX_SUFFIX, abortedTxns.encode(), options.sync);
   }
 
   /**
-   * Writes the index files of a segment that no recovery looks at: after a power cut each is there as it was, or whole.
-   * Throws DiskError.
+   * Writes the index files of a segment that recovery does not check: after a power cut each file is either unchanged
+   * or complete. Throws DiskError.
    */
   async replaceIndexes(): Promise<void> {
     const { offsets, times } = this.indexes!;
@@ -381,8 +384,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Like {@link replaceIndexes} for the file of aborted transactions. There is none without any: the next start would take
-   * an empty one for damaged. Throws DiskError.
+   * Like {@link replaceIndexes}, for the file of aborted transactions. Without aborted transactions there is no file:
+   * the next start would treat an empty file as damaged. Throws DiskError.
    */
   async replaceAbortedTxns(): Promise<void> {
     const path = this.path(TXN_INDEX_SUFFIX);
@@ -401,7 +404,7 @@ export class Segment implements Poolable {
     }
   }
 
-  /** Cuts the file. The caller rebuilds the indexes. Throws DiskError. */
+  /** Truncates the file. The caller rebuilds the indexes. Throws DiskError. */
   truncate(sizeBytes: number): void {
     this.file().truncate(sizeBytes);
     this.sizeBytes = sizeBytes;
@@ -413,7 +416,7 @@ export class Segment implements Poolable {
     return this.#suffix === DELETED_SUFFIX;
   }
 
-  /** Gives the names of the files another suffix. Throws DiskError; then they have their names again. */
+  /** Renames the files with another suffix. Throws DiskError; then the files have their old names again. */
   rename(suffix: string, order: readonly string[] = LOG_LAST): void {
     const renamed: [string, string][] = [];
     try {
@@ -437,7 +440,7 @@ export class Segment implements Poolable {
     for (const fileSuffix of SEGMENT_FILE_SUFFIXES) this.#disk.remove(this.path(fileSuffix));
   }
 
-  /** The same without stalling the loop. */
+  /** Like `removeFiles`, without blocking the event loop. */
   async removeFilesAside(): Promise<void> {
     this.close();
     for (const fileSuffix of SEGMENT_FILE_SUFFIXES) await this.#disk.removeAside(this.path(fileSuffix));
@@ -453,8 +456,8 @@ export class Segment implements Poolable {
 }
 
 /**
- * True when a disk operation failed because the file is that of a segment which retention or compaction has taken out
- * of the log meanwhile. The log itself is fine, and the caller may look again.
+ * True when a disk operation failed because retention or compaction has meanwhile removed the file's segment from the
+ * log. The log itself is fine, and the caller may retry.
  */
 export function isAboutRemoved(error: DiskError): boolean {
   return error instanceof SegmentRemovedError || error.path.endsWith(DELETED_SUFFIX);

@@ -1,6 +1,6 @@
 /**
- * Bounds what segments hold open: file descriptors, and the indexes of segments that are no longer written. Both
- * come back on the next use, so a broker with ten thousand partitions needs neither ten thousand of them.
+ * Limits the resources that segments hold: file descriptors, and the indexes of segments that are no longer written.
+ * Both are restored on the next use, so a broker with ten thousand partitions does not need ten thousand of either.
  */
 
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
@@ -29,7 +29,7 @@ export class SegmentPool {
   readonly flushes: LimitedRuns;
   readonly reads: LimitedRuns;
   readonly #limits: SegmentPoolLimits;
-  /** Index bytes by segment that holds something, in the order in which they were last passed by. */
+  /** The index bytes of each segment that holds resources, in the order of the pool's last visit. */
   readonly #holders = new Map<Poolable, number>();
   #indexBytes = 0;
 
@@ -56,7 +56,7 @@ export class SegmentPool {
     this.#makeRoom(segment);
   }
 
-  /** Forgets a segment that has given up what it held. */
+  /** Forgets a segment that has released its resources. */
   drop(segment: Poolable): void {
     this.#indexBytes -= this.#holders.get(segment) ?? 0;
     this.#holders.delete(segment);

@@ -15,7 +15,7 @@ export const TIME_INDEX_ENTRY_BYTES = 12;
 
 export class TimeIndex {
   readonly baseOffset: number;
-  /** Ascending. As an array of numbers it takes no more than one of 64-bit integers, and no bigint is made. */
+  /** Ascending. An array of numbers needs no more memory than an array of 64-bit integers, and creates no bigint. */
   readonly #timestamps: Long[] = [];
   /** Relative to the base offset. */
   readonly #offsets: number[] = [];
@@ -54,7 +54,7 @@ export class TimeIndex {
     return this.count === 0 ? this.baseOffset : this.offsetAt(this.count - 1);
   }
 
-  /** Adds an entry unless its timestamp is not beyond that of the last one. */
+  /** Adds an entry only if its timestamp is larger than that of the last entry. */
   maybeAppend(timestamp: Long, offset: number): void {
     if (timestamp <= this.lastTimestamp) return;
     const relative = offset - this.baseOffset;
@@ -64,15 +64,15 @@ export class TimeIndex {
   }
 
   /**
-   * An offset up to which every record is older than `timestamp`, so that a search for the first record that is
-   * not can begin there.
+   * An offset up to which every record is older than `timestamp`. A search for the first record at or after `timestamp`
+   * can begin there.
    */
   offsetBefore(timestamp: Long): number {
     const older = partitionPoint(this.count, (entry) => this.timestampAt(entry) < timestamp);
     return older === 0 ? this.baseOffset : this.offsetAt(older - 1);
   }
 
-  /** Drops the entries at or behind `offset`. */
+  /** Drops the entries at or after `offset`. */
   truncateToOffset(offset: number): void {
     let { count } = this;
     while (count > 0 && this.offsetAt(count - 1) >= offset) count--;

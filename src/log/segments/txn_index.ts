@@ -40,12 +40,12 @@ export class TxnIndex {
     this.#crc = null;
   }
 
-  /** The number of the first entry whose marker is at or behind `offset`; the count when there is none. */
+  /** The index of the first entry whose marker is at or after `offset`; the entry count when there is none. */
   ceiling(offset: number): number {
     return partitionPoint(this.count, (entry) => this.#entries[entry]!.lastOffset < offset);
   }
 
-  /** Drops the entries whose markers are at or behind `offset`. */
+  /** Drops the entries whose markers are at or after `offset`. */
   truncateToOffset(offset: number): void {
     this.#entries.length = this.ceiling(offset);
     this.#crc = null;
@@ -64,7 +64,7 @@ export class TxnIndex {
     return writer.written;
   }
 
-  /** Reads the content of a file; null when it is torn or cannot be right. */
+  /** Reads the content of a file; null when it is torn or invalid. */
   static decode(bytes: Uint8Array): TxnIndex | null {
     const { entries, damage } = txnIndexEntries(bytes);
     return damage === null ? TxnIndex.of(entries) : null;

@@ -63,7 +63,7 @@ export class ImageLoader {
     return finish(this.steps(batch));
   }
 
-  /** The same, one record a step. After a {@link reset} no further step may follow. */
+  /** Like {@link load}, but one record per step. After a {@link reset} no further step may follow. */
   *steps(batch: MetadataBatch): Generator<void, ImageUpdate[]> {
     const updates: ImageUpdate[] = [];
     let image = this.#image;

@@ -7,7 +7,7 @@ import type { Disk } from "../../platform/disk.ts";
 import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
 import { isCrowded } from "../open_files.ts";
 
-/** The next check comes before new connections can have used more than this part of the files. */
+/** The next check runs before new connections can use more than this fraction of the files. */
 const SHARE_PER_LOOK = 1 / 16;
 
 export class ConnectionRoom {
@@ -43,7 +43,7 @@ export class ConnectionRoom {
   }
 }
 
-/** Answers a request and has its connection closed. */
+/** Responds to a request and then closes its connection. */
 async function lastAnswer(handler: HttpHandler, request: Request, info: HttpRequestInfo): Promise<Response> {
   const response = await handler(request, info);
   response.headers.set("connection", "close");

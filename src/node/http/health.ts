@@ -75,7 +75,7 @@ export class NodeHealth implements HealthSource {
       : ` It has no contact with voter ${silent.map((one) => one.id).join(", ")}.`;
   }
 
-  /** A cluster whose quorum has no leader still serves: only what changes metadata has to wait. */
+  /** A cluster whose quorum has no leader still serves requests: only metadata changes have to wait. */
   #quorum(): HealthCheck {
     const { id, config, controller, quorum } = this.#node;
     const { leaderId, leaderEpoch } = quorum.leadership;
@@ -127,7 +127,7 @@ function logs({ broker }: ShownBroker): HealthCheck {
   return { ...check("logs", unchecked === 0, detail), isNeededForReady: broker.image.brokers.size > 1 };
 }
 
-/** The node serves what it has, so damage does not make it unready. */
+/** The node still serves its remaining records, so damage does not make it unready. */
 function records({ broker }: ShownBroker): HealthCheck {
   const ranges = [...broker.partitions()].flatMap((partition) =>
     reportedMissing(partition).map((range) =>

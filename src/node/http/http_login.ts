@@ -89,7 +89,7 @@ class Rights {
     return !this.makesTopic({ right, name }) || mayCreate();
   }
 
-  /** Records for a topic that does not exist make it. */
+  /** Producing to a topic that does not exist creates the topic. */
   makesTopic({ right, name }: Need): boolean {
     return right === TopicRight.WRITE && name !== null && !this.#image().topics.byName.has(name);
   }

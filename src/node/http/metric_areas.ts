@@ -1,4 +1,4 @@
-/** The metrics of a node for whoever documents or checks them. */
+/** The metrics of a node, for documentation and checks. */
 
 import {
   groupTotalMetrics,
@@ -13,7 +13,7 @@ import type { Metric } from "../../metrics/catalog.ts";
 
 const [groupsByState, ...groupCounts] = groupTotalMetrics;
 
-/** All metrics by what they are about, in the order of the documentation. */
+/** All metrics by subject, in the order of the documentation. */
 export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Node", catalog.nodeMetrics],
   ["Traffic of the broker", catalog.brokerTraffic],

@@ -36,7 +36,7 @@ export class NodeMetrics implements MetricsSource {
   #leader = { id: -1, epoch: -1 };
   #elections = 0;
   #uncleanElections = 0;
-  /** Since when committed metadata have not been in force; null while all are. */
+  /** Since when some committed metadata has not been applied; null while all of it is applied. */
   #behindSinceMs: number | null = null;
 
   constructor(
@@ -160,7 +160,7 @@ export class NodeMetrics implements MetricsSource {
     return this.#node.serving?.broker.image ?? this.#node.quorum.image;
   }
 
-  /** Counts every leader that comes; that one is gone is part of the same change. */
+  /** Counts every new leader; the loss of the old leader is part of the same change. */
   #onLeader(): void {
     const { leaderId: id, leaderEpoch: epoch } = this.#node.quorum.leadership;
     if (id < 0 || (id === this.#leader.id && epoch === this.#leader.epoch)) return;

@@ -24,7 +24,7 @@ const PASSED_HEADERS = ["accept", "authorization"];
 /** Response headers of a neighbour that are returned to the client. */
 const KEPT_HEADERS = ["content-type", "cache-control", "retry-after", "www-authenticate"];
 
-/** The same handler for the requests that a neighbour passes on. */
+/** Wraps a handler for the requests that a neighbour forwards. */
 export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): HttpHandler {
   return (request, info) => {
     if (request.headers.get(KEY_HEADER) === key) return handler(request, info);
@@ -36,7 +36,7 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
   };
 }
 
-/** The same handler, which forwards requests about neighbours to them. */
+/** Wraps a handler so that requests about a neighbour are forwarded to that neighbour. */
 export function withNeighbours(
   handler: SentHandler,
   { key, addresses }: Neighbours,

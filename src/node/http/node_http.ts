@@ -34,9 +34,9 @@ import { RemoteEnds } from "./remote_ends.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
 /**
- * How many requests start in a turn of the event loop: they take a millisecond or two together. Runtimes accept
- * connections as long as there are any, and fast clients come back within the turn, so without a limit nothing else
- * would run.
+ * How many requests start in one turn of the event loop; together they take a millisecond or two. Runtimes keep
+ * accepting connections while any are pending, and fast clients reconnect within the turn, so without a limit nothing
+ * else would run.
  */
 const REQUESTS_PER_TURN = 8;
 /** How long open responses may take when the node stops, in milliseconds. */
@@ -85,8 +85,8 @@ export class NodeHttp {
   }
 
   /**
-   * Takes the addresses that `http.listen` and `schema.registry.listeners` name; null when there is none or the platform
-   * has no HTTP. Throws `UsageError` and `NetworkError`.
+   * Binds the addresses in `http.listen` and `schema.registry.listeners`; null when there is none or the platform has
+   * no HTTP. Throws `UsageError` and `NetworkError`.
    */
   static async bind(context: NodeContext): Promise<NodeHttp | null> {
     const { platform, logger, options: { config } } = context;
@@ -121,12 +121,14 @@ export class NodeHttp {
     return this.#server?.address ?? null;
   }
 
-  /** Whether only the other brokers of this machine may ask: this is not the first of its cores. */
+  /**
+   * Whether only the other brokers of this machine may send requests, because this broker is not the machine's first.
+   */
   get #isHidden(): boolean {
     return this.#context.options.neighbours?.addresses === null;
   }
 
-  /** The config with the port that HTTP got, where the system chose it: tools find the schema registry by it. */
+  /** The config with the actual HTTP port, if the system chose it: tools use that port to find the schema registry. */
   settled(config: BrokerConfig): BrokerConfig {
     const wanted = httpAddress(config);
     const port = this.address?.port ?? wanted?.port;
@@ -140,7 +142,7 @@ export class NodeHttp {
     return this.#registries.map(({ address }) => address);
   }
 
-  /** Shows a node from now on. */
+  /** Starts to serve the pages of a node. */
   async serve(node: ShownNode): Promise<void> {
     const { platform: { clock, timers }, logger } = this.#context;
     const loopDelay = new LoopDelay({ clock, timers });

@@ -1,6 +1,6 @@
 /**
- * The end offsets of partitions that groups of this broker read but that have no replica here. Their leaders are
- * asked while the lag is being viewed.
+ * The end offsets of partitions that this broker's groups read but that have no replica here. They are requested from
+ * the leaders while somebody views the lag.
  */
 
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
@@ -67,7 +67,7 @@ export class RemoteEnds {
     return wanted.highWatermark < 0 ? undefined : wanted;
   }
 
-  /** Asks when it is time to. To be called once a second or so. */
+  /** Requests the end offsets when they are due. Call it about once a second. */
   look(): void {
     const nowMs = this.#parts.clock.monotonicMs();
     if (this.#isAsking || this.#wanted.size === 0 || nowMs - this.#askedMs < INTERVAL_MS) return;

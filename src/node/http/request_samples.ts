@@ -1,4 +1,4 @@
-/** The requests of a node, whichever of its servers they came to. */
+/** The request statistics of a node, over all its servers. */
 
 import type { ApiSample, ConnectionSample, HistogramSample, RequestPhase } from "../../metrics/samples.ts";
 import { errorInfo } from "../../protocol/error_codes.ts";

@@ -45,7 +45,7 @@ export class NodeTls {
     return tls;
   }
 
-  /** Takes over configs that change while the node runs. */
+  /** Applies configs that change while the node runs. */
   follow(config: BrokerConfig): void {
     this.#config = config;
     this.#unfollow = config.onChange((changed) => {

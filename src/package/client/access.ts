@@ -39,7 +39,7 @@ const TLS_CONFIGS = {
 
 export interface ClientAccess {
   readonly cluster: ClusterOptions;
-  /** The same as the flags of a command, for the code that finds schemas. */
+  /** The options in the form of a command's flags, for the code that finds schemas. */
   readonly flags: ConnectionOptions & { readonly registry: string | undefined };
 }
 
@@ -74,7 +74,7 @@ export async function clientAccess(
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     connectTimeoutMs: flags.timeout,
   };
-  // An empty name keeps the file of SLUICE_CLIENT_CONFIG out.
+  // An empty name prevents the use of the file in SLUICE_CLIENT_CONFIG.
   return { cluster, flags: { ...flags, clientConfig: "" } };
 }
 
@@ -116,7 +116,7 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
   return [...Object.entries(configs), ...own];
 }
 
-/** Refuses configs that would do nothing, above all those that ask for protection. */
+/** Rejects configs that would have no effect, especially security configs. */
 async function checkUsed(configs: ReadonlyMap<string, string>): Promise<void> {
   const { ClientConfig } = await import("../../config/client_config.ts");
   const config = new ClientConfig(configs);

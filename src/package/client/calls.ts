@@ -14,7 +14,7 @@ export const TEXT: Rule = ["a text that is not empty", (value) => typeof value =
 export const BOOLEAN: Rule = ["true or false", (value) => typeof value === "boolean"];
 export const FUNCTION: Rule = ["a function", (value) => typeof value === "function"];
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
-/** For options that their reader checks. */
+/** For options that are validated by the code that reads them. */
 export const ANY: Rule = ["anything", () => true];
 
 export function oneOf(...values: readonly string[]): Rule {
@@ -77,7 +77,7 @@ class KafkaError extends Error {
   }
 }
 
-/** Throws an error of the client as programs see it. Other errors, such as their own, stay as they are. */
+/** Throws a client error in its public form. Other errors, such as the program's own, are rethrown unchanged. */
 export function throwPublic(error: unknown): never {
   if (error instanceof UsageError) throw new TypeError(error.message);
   const code = codeOf(error);

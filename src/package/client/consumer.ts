@@ -45,7 +45,7 @@ const KEEP_UP_MS = 250;
 interface ConsumerParts {
   readonly cluster: ClusterOptions;
   readonly formats: ClientFormats;
-  /** The open consumers of the client; this one is in it until it is closed. */
+  /** The open consumers of the client, including this one until it is closed. */
   readonly open: Set<{ close(): Promise<void> }>;
 }
 
@@ -54,7 +54,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   readonly #options: ConsumeOptions<V, K>;
   readonly #parts: ConsumerParts;
   readonly #serdes: Serdes;
-  /** Its own, because fetches wait. */
+  /** A separate client, because fetches block. */
   readonly #cluster: Cluster;
   #reader: GroupConsumer | TopicsReader | null = null;
   /** The batch of the current record, and the offset after that record. */
@@ -146,7 +146,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     return this.close();
   }
 
-  /** The member of the group, for which the current record is processed now. */
+  /** The group member; the current record now counts as processed for it. */
   #member(call: string): GroupConsumer {
     if (this.#options.group === undefined) throw new UsageError(`${call}: the consumer has no group`);
     if (!(this.#reader instanceof GroupConsumer) || this.#closing !== null) {

@@ -37,7 +37,7 @@ function utf8Of(bytes: Uint8Array): string | null {
   return text.includes("\uFFFD") ? textOf(bytes) : text;
 }
 
-/** Digits that a number would change, such as a long id, stay text. */
+/** Digits that would change when converted to a number, such as a long id, stay text. */
 function guessedValue(bytes: Uint8Array): unknown {
   const text = utf8Of(bytes);
   if (text === null || !JSON_START.test(text)) return text ?? bytes.slice();

@@ -1,4 +1,4 @@
-/** `transaction` of a client: one transactional producer for each id, and one transaction of it at a time. */
+/** `transaction` of a client: one transactional producer per id, each with one transaction at a time. */
 
 import type { CallOptions, Transaction } from "./index.d.cts";
 import { featureLevel } from "../../client/admin/features.ts";
@@ -106,7 +106,7 @@ export class Transactions {
     return { transaction, end: () => ended ??= Promise.allSettled(calls).finally(() => sender.settled()) };
   }
 
-  /** When that fails, the next producer with the id or the timeout ends the transaction. */
+  /** If the abort fails, the transaction is ended by its timeout or by the next producer with this id. */
   async #abort(id: string, producer: TransactionalProducer): Promise<void> {
     try {
       await producer.abort();

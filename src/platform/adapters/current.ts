@@ -1,4 +1,4 @@
-/** The platform and the process of the runtime that runs this. */
+/** The platform and the process of the current runtime. */
 
 import type { Platform } from "../platform.ts";
 import type { Process } from "../process.ts";
@@ -17,7 +17,7 @@ export async function currentPlatform(): Promise<Platform> {
   return nodePlatform();
 }
 
-/** The same for the process. */
+/** Like {@link currentPlatform}, for the process. */
 export async function currentProcess(): Promise<Process> {
   if ("Deno" in globalThis) {
     const { denoProcess } = await import("./deno/deno_process.ts");

@@ -3,7 +3,7 @@
 import process from "node:process";
 import { denoOpenLibrary } from "./deno/deno_libc.ts";
 
-/** What a function takes and returns, in the names that `bun:ffi` has for C's types. */
+/** The parameter and return types of a function, using the `bun:ffi` names of C's types. */
 export interface Signature {
   readonly args: string[];
   readonly returns: string;

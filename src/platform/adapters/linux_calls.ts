@@ -50,7 +50,7 @@ const cacheRange = new BigUint64Array(2);
 /** Pages in the cache, dirty, being written back, evicted, recently evicted. */
 const cacheCounts = new BigUint64Array(5);
 
-/** Whether all of a range of a file is in the page cache; false where the system does not tell. */
+/** Whether a whole range of a file is in the page cache; false if the system does not report that. */
 export function isCached(descriptor: number, from: number, length: number): boolean {
   const calls = available();
   if (calls === null || length <= 0) return false;

@@ -1,7 +1,7 @@
 /**
- * Databases in SQLite. SQLite has checksums for its write-ahead log only, so a seal beside the main file has the checksum
- * of that file. The main file changes only when the log is folded into it, and is verified before that and when it is
- * opened. A crash while folding breaks the seal, and the caller builds the database again.
+ * Databases in SQLite. SQLite has checksums only for its write-ahead log, so a seal beside the main file holds that
+ * file's checksum. The main file changes only when the log is folded into it, and is verified before each fold and on
+ * opening. A crash while folding invalidates the seal, and the caller rebuilds the database.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -127,7 +127,7 @@ class SqliteDatabase implements Database {
     await this.#folding;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
     if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
-      // A cache may spill while this waits: such writes must not count by themselves.
+      // The cache may spill to disk during this wait: such writes must not be committed on their own.
       this.#run(() => this.#sqlite!.exec("begin"));
       this.#folding = this.#fold().catch((error) => void this.#fail(error));
       await this.#folding;
@@ -195,7 +195,7 @@ class SqliteDatabase implements Database {
     writeFileSync(`${this.#path}.seal`, `${this.#checksum} ${version}\n`);
   }
 
-  /** The value of a row without its checksum, which finds damage while the database is open. */
+  /** The value of a row without its checksum. The checksum detects corruption while the database is open. */
   #checked(key: Uint8Array, stored: unknown): Uint8Array {
     if (stored instanceof Uint8Array && stored.length >= CHECKSUM_BYTES) {
       const value = stored.subarray(CHECKSUM_BYTES);
@@ -244,7 +244,7 @@ function rowChecksum(key: Uint8Array, value: Uint8Array): number {
   return hash;
 }
 
-/** SQLite copies what is bound, so short rows share one buffer. */
+/** SQLite copies bound values, so short rows share one buffer. */
 const shortRow = new Uint8Array(4_096);
 
 function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {

@@ -1,6 +1,6 @@
 /**
- * Short ways between the processes of one machine. An advertised address may work only from outside, as behind a mapped
- * port or a load balancer, so these processes connect to the address at which the other one listens.
+ * Direct routes between the processes of one machine. An advertised address may work only from outside, as behind a
+ * mapped port or a load balancer, so these processes connect to each other's listen addresses.
  */
 
 import { isSameAddress } from "./address.ts";
@@ -25,8 +25,9 @@ export function localRoute({ host, port }: Address, bound: Address): LocalRoute 
 }
 
 /**
- * The same platform, whose connections and datagrams take the current `routes`. On such a route a certificate may have
- * any name that the machine advertises: its own host name, which a controller advertises by default, is rarely in it.
+ * Wraps a platform so that its connections and datagrams use the current `routes`. On such a route a certificate may
+ * have any name that the machine advertises, because certificates rarely contain the machine's own host name, which a
+ * controller advertises by default.
  */
 export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
   const localOf = (address: Address) =>

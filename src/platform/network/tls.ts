@@ -32,7 +32,7 @@ export interface Tls {
   context(material: TlsMaterial): Promise<TlsContext>;
 }
 
-/** Whether clients must have a certificate. A given one must be valid in any case. */
+/** Whether clients must have a certificate. A certificate that is presented must always be valid. */
 export type ClientAuth = "none" | "requested" | "required";
 
 /** The TLS settings of a listener. */
@@ -46,7 +46,10 @@ export interface TlsClientSide {
   readonly context: TlsContext;
   /** Whether the certificate must contain the name of the connected host. */
   readonly checksHost: boolean;
-  /** Names of which it must contain one instead, where the connection takes another way than the advertised one. */
+  /**
+   * Alternative names, of which the certificate must contain one, when the connection does not use the advertised
+   * address.
+   */
   readonly hosts?: readonly string[];
 }
 

@@ -18,7 +18,7 @@ export function backoffMs(attempt: number, { firstMs, maxMs }: BackoffOptions, r
   return wait * (1 - JITTER + 2 * JITTER * random.next());
 }
 
-/** The same for producers and consumers, whose first wait is `retry.backoff.ms`. */
+/** Like {@link backoffMs}, for producers and consumers, whose first wait is `retry.backoff.ms`. */
 export function retryWaitMs(attempt: number, firstMs: number, random: Random): number {
   return backoffMs(attempt, { firstMs, maxMs: Math.max(firstMs, MAX_RETRY_MS) }, random);
 }

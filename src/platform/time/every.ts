@@ -1,4 +1,4 @@
-/** Does something again and again. */
+/** Runs a task periodically. */
 
 import type { Timer, Timers } from "../platform.ts";
 

@@ -4,11 +4,11 @@ import { backoffMs, MAX_RETRY_MS } from "./backoff.ts";
 import type { Platform } from "../platform.ts";
 
 export interface RetryOptions {
-  /** How long after the start the last attempt may begin, in milliseconds; at any time unless it is set. */
+  /** How long after the start the last attempt may begin, in milliseconds; unlimited by default. */
   readonly timeoutMs?: number;
   /** The first back-off, in milliseconds. */
   readonly backoffMs?: number;
-  /** The longest back-off, in milliseconds; that of Kafka's clients unless it is set. */
+  /** The longest back-off, in milliseconds; by default that of Kafka's clients. */
   readonly maxBackoffMs?: number;
 }
 

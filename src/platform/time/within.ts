@@ -1,8 +1,8 @@
-/** Waits for a promise, but not for ever. */
+/** Waits for a promise with a timeout. */
 
 import type { Timers } from "../platform.ts";
 
-/** What `result` resolves with; null when it takes longer than `timeoutMs`. What it stands for goes on then. */
+/** The value of `result`; null when it takes longer than `timeoutMs`. The underlying operation then continues. */
 export function within<T>(
   timers: Pick<Timers, "after">,
   timeoutMs: number,

@@ -1,6 +1,6 @@
 /**
- * FindSchema (1000), which Kafka does not have: Sluice's commands get one schema with it, with the login and the
- * permissions that they have for records. Other clients are not told of it.
+ * FindSchema (1000), which Kafka does not have: Sluice's commands use it to get one schema, with the same login and
+ * permissions as for records. It is not advertised to other clients.
  */
 
 import { api, array, arrayOf, bytes, int16, int32, message, string } from "../schema.ts";
@@ -9,11 +9,13 @@ const findSchemaRequest = message("FindSchemaRequest", {
   versions: "0",
   flexible: "0+",
   fields: {
-    /** With an id or a GUID: the usual subject of the records. Otherwise its newest version is wanted. */
+    /**
+     * With an id or a GUID: the usual subject of the records. Otherwise the subject whose newest version is requested.
+     */
     subject: string("0+"),
     id: int32("0+", { default: -1 }),
     guid: string("0+", { default: "" }),
-    /** With a type, `schema` is registered under the subject unless it is there. */
+    /** With a type, `schema` is registered under the subject unless it already exists there. */
     schemaType: string("0+", { default: "" }),
     schema: bytes("0+"),
   },
@@ -32,7 +34,7 @@ const findSchemaResponse = message("FindSchemaResponse", {
     schema: bytes("0+"),
     /** The subjects that have this schema, as far as the client may see them. */
     subjects: arrayOf(string, "0+"),
-    /** All schemas that it needs, each before those that use it. */
+    /** All schemas that this schema needs, each before the schemas that use it. */
     references: array("0+", { name: string("0+"), schema: bytes("0+") }),
   },
 });

@@ -1,6 +1,6 @@
 /** The states of transactions as `__transaction_state` numbers them. */
 
-/** The states that are stored, at the index of their numbers. */
+/** The stored states, indexed by their numbers. */
 export const storedTransactionStates = [
   "Empty",
   "Ongoing",
@@ -10,7 +10,7 @@ export const storedTransactionStates = [
   "CompleteAbort",
 ] as const;
 
-/** All states that Kafka has numbers for, at the index of these. */
+/** All states that Kafka has numbers for, indexed by those numbers. */
 export const transactionStateNames: readonly string[] = [
   ...storedTransactionStates,
   "Dead",

@@ -1,7 +1,7 @@
 /**
- * Remembers how far this node has seen the metadata log committed, in a file beside the log's directory. A log that
- * ends earlier at the next start has lost committed records, and a leader whose log ends earlier has lost them too.
- * The mark follows the log within a second, and never passes its durable part. Kafka ignores the file.
+ * Records the committed end of the metadata log as this node has seen it, in a file beside the log's directory. If the
+ * log ends earlier at the next start, it has lost committed records; so has a leader whose log ends earlier. The mark
+ * follows the log within a second, and never passes its durable part. Kafka ignores the file.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -86,7 +86,7 @@ export class CommitMark {
       await disk.writeFileAtomic(this.path, encodeUtf8(lineOf(committed)));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // A full disk and a lack of open files have reports of their own.
+      // A full disk and a lack of open files are reported elsewhere.
       logger[error.isPassing ? "debug" : "warn"]("could not save the commit mark", {
         reason: messageOf(error),
       });
@@ -95,8 +95,8 @@ export class CommitMark {
 }
 
 /**
- * Compares a log that was just opened with its mark. Other controllers have the records that it lacks. Without any,
- * the node must not start, because its newer topics would be unknown. Throws {@link UsageError} then.
+ * Compares a log that was just opened with its mark. Other controllers have the missing records. If there is no other
+ * controller, throws {@link UsageError}: the node must not start, because its newer topics would be unknown.
  */
 export function checkCommitted(
   log: MetadataLog,
@@ -112,13 +112,17 @@ export function checkCommitted(
   if (found.voters > 1) {
     return logger.warn(`${lost}: waiting for a controller that has them. If none has, ${accept} and restart`);
   }
-  // Deleting the whole directory is a decision too. The node reports the partitions that it then sets aside.
+  // Deleting the whole directory also counts as a deliberate decision. The node reports the partitions that it then
+  // sets aside.
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(`${lost}, and no other controller has a copy: restore a backup, or, ${accept}`);
 }
 
-/** Throws {@link UsageError} when a leader asks for the truncation of committed records: it has lost them. */
+/**
+ * Throws {@link UsageError} when a leader requests the truncation of committed records, which means that the leader has
+ * lost them.
+ */
 export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
   if (found === null || endOffset >= found.offset) return;
   throw new UsageError(

@@ -36,7 +36,7 @@ function encode<M extends Message>(
   return { key: controlKey(type), value: writer.toBytes() };
 }
 
-/** A control record that raft wants in the log. */
+/** Encodes a control record that raft wants to append. */
 export function encodeControlRecord(record: ControlRecord): EncodedControlRecord {
   switch (record.type) {
     case "leaderChange":

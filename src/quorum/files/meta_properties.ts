@@ -66,7 +66,7 @@ export async function openMetaProperties(
   return meta;
 }
 
-/** Whether a directory has the file. An empty file tells that an operator wants the directory to be filled again. */
+/** Whether a directory has the file. An empty file means that an operator wants the directory to be filled again. */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
   return isWritten(disk, `${directory}/${META_PROPERTIES}`);
 }

@@ -56,7 +56,7 @@ export class MetadataLog {
     this.snapshots = snapshots;
   }
 
-  /** Opens the log below `dataDirectory`, creating it first. What it holds afterwards is durable. */
+  /** Opens the log below `dataDirectory`, creating it first. Afterwards its content is durable. */
   static async open(
     machine: Pick<Platform, "disk" | "clock" | "timers" | "random">,
     options: { readonly dataDirectory: string; readonly config: BrokerConfig; readonly logger: Logger },
@@ -174,8 +174,8 @@ export class MetadataLog {
   }
 
   /**
-   * Whole batches of about `maxBytes`, from the one that holds `from` on, all below `upTo`; none when a snapshot took
-   * their place meanwhile. Throws `DecodeError`, and `DiskError` when the disk has failed.
+   * Whole batches of about `maxBytes`, starting with the batch that holds `from`, all below `upTo`; none when a
+   * snapshot has replaced them meanwhile. Throws `DecodeError`, and `DiskError` when the disk has failed.
    */
   async read(
     from: Offset,
@@ -196,7 +196,9 @@ export class MetadataLog {
     this.snapshots.push(id);
   }
 
-  /** At most `maxBytes` of a snapshot from `position` on, none beyond its end, and its whole size. */
+  /**
+   * Reads at most `maxBytes` of a snapshot from `position`, not beyond its end, and returns them with its total size.
+   */
   readSnapshotPiece(
     id: OffsetAndEpoch,
     position: number,
@@ -225,8 +227,8 @@ export class MetadataLog {
   }
 
   /**
-   * Keeps the two newest snapshots, and the part of the log that is newer than the older one, so that a follower that
-   * is a little behind needs no snapshot. Returns the new start of the log, or null when it has not changed.
+   * Keeps the two newest snapshots and the log after the older of them, so that a slightly lagging follower needs no
+   * snapshot. Returns the new start of the log, or null when it has not changed.
    */
   removeOld(): Offset | null {
     const { disk } = this.#log.context;

@@ -10,14 +10,20 @@ import type { QuorumOptions } from "../options.ts";
 import { bootstrapEndpoint, controllerListener, quorumVoters } from "../raft_config.ts";
 import { askPeer, type PeerResponse } from "./wire.ts";
 
-/** Controllers that were found while this node ran get ids from here on downwards; those of the configs are higher. */
+/**
+ * Controllers that are discovered at run time get ids from this value downwards; configured controllers have higher
+ * ids.
+ */
 const FIRST_FOUND_ID = -1_000_000;
 
 export class PeerRequests {
   readonly #options: QuorumOptions;
-  /** Where `controller.quorum.voters` says that controllers are. */
+  /** The addresses of controllers according to `controller.quorum.voters`. */
   readonly #listed: ReadonlyMap<NodeId, readonly Endpoint[]>;
-  /** Controllers that were not reached there, so that the addresses of the metadata log are used. */
+  /**
+   * Controllers that were unreachable at their configured address; the addresses from the metadata log are used
+   * instead.
+   */
   readonly #moved = new Set<NodeId>();
   /** Controllers that do not come from the configs. */
   readonly #found = new Map<NodeId, Endpoint>();
@@ -77,7 +83,7 @@ export class PeerRequests {
   }
 }
 
-/** The errors of a node that is not the one that the request was for. */
+/** The errors that a node returns for a request meant for another node. */
 const WRONG_NODE_ERRORS: readonly number[] = [ErrorCode.INVALID_VOTER_KEY, ErrorCode.INCONSISTENT_CLUSTER_ID];
 
 /** The sizes of fetches from the metadata log and from snapshots. */

@@ -27,7 +27,7 @@ export interface WireContext {
   readonly gossipKeys?: GossipKeys | undefined;
 }
 
-/** A response as raft takes it, with the bytes that raft does not read. */
+/** A response in raft's form, plus the bytes that raft does not read. */
 export interface PeerResponse {
   readonly response: RaftResponse;
   readonly bytes: Uint8Array | null;
@@ -59,7 +59,7 @@ function leaderInfo(
 
 const NO_LEADER = { leaderId: -1, leaderEpoch: -1 };
 
-/** The leader in a response; null when that is not about the metadata partition. */
+/** The leader in a response; null when the response is not about the metadata partition. */
 function leaderIn(
   answer: { readonly errorCode: number; readonly nodeEndpoints: Nodes },
   partition: Parameters<typeof leaderInfo>[0] | undefined,

@@ -27,7 +27,7 @@ interface SnapshotParts {
   readonly control: readonly EncodedControlRecord[];
 }
 
-/** The bytes of a snapshot of `image` that has these of its records. */
+/** Encodes a snapshot of `image` that contains the given records of the image. */
 export async function encodeSnapshot(
   image: MetadataImage,
   loop: Pick<Platform, "clock" | "timers">,

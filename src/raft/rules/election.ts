@@ -26,7 +26,7 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
     return answer(INVALID_REQUEST, false);
   }
-  // KIP-853: the sender meant this node with its former disk, which may have voted and is gone.
+  // KIP-853: the sender addressed this node's former disk, which may have voted and is gone.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
     return answer(INVALID_VOTER_KEY, false);
   }
@@ -66,8 +66,8 @@ function grantsPreVote(replica: Replica): boolean {
 }
 
 /**
- * Each replica has one vote an epoch. It gives it to a candidate whose log is at least as up to date, and only while
- * it knows no leader (Raft sections 5.2 and 5.4.1).
+ * Each replica has one vote per epoch. It votes only for a candidate whose log is at least as up to date, and only
+ * while it knows no leader (Raft sections 5.2 and 5.4.1).
  */
 function grantsVote(replica: Replica, request: VoteRequest, isUpToDate: boolean): boolean {
   if (replica.votedKey !== null) {
@@ -97,7 +97,7 @@ export function pollElection(replica: Replica): boolean {
 function pollUnattached(replica: Replica, electionDeadlineMs: number): boolean {
   if (!replica.canStand || replica.shutdownDeadlineMs !== null) return false;
   if (replica.isOnlyVoter) {
-    // The only voter needs no other votes, so a single node leads without waiting.
+    // A single voter needs no other votes, so a single node leads without waiting.
     becomeCandidate(replica);
     return true;
   }
@@ -116,7 +116,7 @@ function pollProspective(replica: Replica, state: ProspectiveState): boolean {
     if (replica.leaderId !== NO_NODE) {
       becomeFollower(replica, replica.epoch, { id: replica.leaderId, endpoints: replica.leaderEndpoints });
     } else {
-      // The other replicas may hear a little later that the leader of this epoch has resigned.
+      // The other replicas may learn a little later that the leader of this epoch has resigned.
       const isEnded = replica.endedEpoch === replica.epoch &&
         replica.lostElections++ < MAX_ELECTIONS_WITHOUT_BACKOFF;
       const waitMs = isEnded ? electionBackoffMs(replica) : replica.randomElectionTimeoutMs();

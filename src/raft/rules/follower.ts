@@ -1,6 +1,6 @@
 /**
- * The follower: finds the leader, fetches from it, truncates what diverges, and loads a snapshot when the leader's
- * log no longer reaches back far enough (KIP-595, KIP-630). The same for voters and observers.
+ * The follower: finds the leader, fetches from it, truncates diverging records, and loads a snapshot when the leader's
+ * log no longer reaches back far enough (KIP-595, KIP-630). Voters and observers behave alike here.
  */
 
 import { NO_NODE, type NodeId, type Offset, offset } from "../../core/ids.ts";
@@ -22,8 +22,8 @@ import { pollUpkeep } from "./voter_upkeep.ts";
 import { sameReplica } from "../state/voters.ts";
 
 /**
- * Takes over what a message says about the leader of this epoch or a newer one. Returns false when this replica's
- * role has changed, so that the role that sent the request must not handle the rest of its response.
+ * Applies a message's information about the leader of this epoch or a newer one. Returns false when this replica's role
+ * has changed; the role that sent the request must then not handle the rest of the response.
  */
 export function observeLeader(replica: Replica, info: Omit<LeaderInfo, "errorCode">): boolean {
   const leader = { id: info.leaderId, endpoints: info.leaderEndpoints };
@@ -143,8 +143,8 @@ const LOSS_NOTICE_MS = 10;
 const ELECTION_STAGGER_MS = 40;
 
 /**
- * The leader's process seems to be gone. A voter soon asks for pre-votes, and grants those of others meanwhile
- * (KIP-996); if most voters still hear the leader, nothing changes. Voters start in the order of their ids, so that
+ * The leader's process seems to be gone. A voter soon requests pre-votes, and meanwhile grants pre-votes to others
+ * (KIP-996); if most voters still reach the leader, nothing changes. Voters start in the order of their ids, so that
  * one wins before the next one starts. An observer asks other nodes for the new leader.
  */
 export function doubtLeader(replica: Replica, state: FollowerState): void {
@@ -212,14 +212,14 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
 }
 
 /**
- * A leader that other nodes cannot reach either is lost after so many times the longest wait of a fetch without an
- * answer.
+ * A leader that other nodes cannot reach either counts as lost after no response for this multiple of the maximum fetch
+ * wait.
  */
 const SILENCE_FACTOR = 1.5;
-/** How long a replica waits after a failed pre-vote against such a leader until the next one, in milliseconds. */
+/** The delay between a failed pre-vote against such an unreachable leader and the next pre-vote, in milliseconds. */
 const PREVOTE_RETRY_MS = 100;
 
-/** The longest silence of a healthy leader or follower, short pauses of its process aside. */
+/** The longest silence of a healthy leader or follower, not counting short pauses of its process. */
 export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
   return fetchMaxWaitMs * SILENCE_FACTOR;
 }
@@ -283,8 +283,8 @@ export function pollLeaderSearch(replica: Replica): void {
 }
 
 /**
- * Until when the search waits for the node that was asked. An observer soon asks the next one. A voter waits longer,
- * because it cannot send a vote request to a node that still owes it a response.
+ * Until when the search waits for the node that was asked. An observer soon asks the next node. A voter waits longer,
+ * because it cannot send a vote request to a node whose response is still pending.
  */
 function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
@@ -298,7 +298,7 @@ function searchTargets(
   const others = otherVoters(replica);
   // A request to an unreachable voter would hold up the search until it times out.
   const reachable = others.filter(({ id }) => !unreachable.has(id));
-  // With no other node left an observer asks unreachable ones too: it may not know yet that they are back.
+  // With no other node left, an observer also asks unreachable nodes: it may not know yet that they are back.
   const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
   return [
     ...(isHopeful ? reachable : others),
@@ -332,7 +332,7 @@ export function followerDeadlineMs(replica: Replica): number {
   }
   if (state.role !== "unattached" || !isFlushed(replica)) return Infinity;
   const { peers, searchAtMs, serverIds } = replica;
-  // When those that are asked now do not answer, an observer turns to all others.
+  // If the nodes that are asked now do not respond, an observer tries all others.
   const ids = [...otherVoters(replica).map(({ id }) => id), ...serverIds];
   const firstReadyMs = Math.min(...ids.map((id) => peers.readyAtMs(id)));
   return Math.max(

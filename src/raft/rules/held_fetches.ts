@@ -30,7 +30,7 @@ export class HeldFetches {
     return this.#earliestMs;
   }
 
-  /** Holds a fetch until the next check. An older one of the same replica gets an empty response. */
+  /** Holds a fetch until the next check. An older fetch of the same replica gets an empty response. */
   hold(replica: Replica, token: number, request: FetchRequest): void {
     const text = keyText(request.replicaKey);
     const older = this.#held.get(text);
@@ -99,7 +99,7 @@ export function answerFetch(replica: Replica, request: FetchRequest): FetchReply
 
 type FetchOutcome = Pick<FetchReply, "errorCode"> & Partial<FetchReply>;
 
-/** A reply to a fetch, empty unless `outcome` says more. */
+/** A reply to a fetch; empty except for the fields in `outcome`. */
 export function fetchReply(replica: Replica, outcome: FetchOutcome): FetchReply {
   return {
     ...replica.leaderInfo(outcome.errorCode),

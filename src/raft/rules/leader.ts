@@ -89,7 +89,7 @@ export function handleFetchSnapshotRequest(
   });
 }
 
-/** Does what a leader owes after an event or a timeout; true when the role has changed. */
+/** Performs the leader's due work after an event or a timeout; true when the role has changed. */
 export function pollLeader(replica: Replica, leader: LeaderState): boolean {
   advanceCommit(replica, leader);
   pollEntries(replica, leader);
@@ -106,9 +106,9 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
 }
 
 /**
- * An offset that is durable on a majority of the voters is committed, once it lies in this epoch: earlier epochs
- * cannot be committed by counting replicas (Raft section 5.4.2, figure 8). The leader itself counts with what it has
- * flushed, and not at all when it is no voter (KIP-853).
+ * An offset that is durable on a majority of the voters is committed, once it lies in this epoch: earlier epochs cannot
+ * be committed by counting replicas (Raft section 5.4.2, figure 8). The leader counts with its flushed offset, and not
+ * at all if it is not a voter (KIP-853).
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
   const { others, isVoting } = voterProgress(replica, leader);

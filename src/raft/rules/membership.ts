@@ -63,7 +63,7 @@ function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
   if (request.type === "addVoter") return request.voter;
   const key = request.type === "removeVoter" ? request.voterKey : request.voter;
   const entry = present(replica.voters.voter(key.id), "the voter to change");
-  // The voter sent this while the set was static and does not know that the set now has its directory id.
+  // The voter sent this request while the set was static, and does not know that the set now has its directory id.
   return request.type === "removeVoter" ? entry : { ...request.voter, directoryId: entry.directoryId };
 }
 
@@ -98,8 +98,8 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
 }
 
 /**
- * A node that lost its disk asks to remove its old entry (KIP-1186). If the old entry still fetches, two nodes have
- * the same id, and they must not remove each other in turns.
+ * A node that lost its disk asks to remove its old entry (KIP-1186). If the old entry still fetches, two nodes have the
+ * same id, and they must not keep removing each other.
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
@@ -116,7 +116,7 @@ function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): 
   return isAlive && hasRival ? [INVALID_REQUEST, `Two live nodes have the id ${key.id}.`] : null;
 }
 
-/** From version 1 on the set has directory ids, so every voter must have sent its own with a fetch. */
+/** From version 1 on the set has directory ids, so every voter must have sent its directory id in a fetch. */
 function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refusal | null {
   const from = replica.voters.kraftVersion.version;
   if (from !== 0 || to !== 1) {
@@ -136,9 +136,9 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
 }
 
 /**
- * Writes the directory ids of a fixed list of voters into the log before it commits anything else. A voter without
- * one could come back with an empty disk and vote as if it had everything. Voters that have not fetched yet follow
- * later and do not count for commits until then. True when this is done or not needed.
+ * Writes the directory ids of a fixed list of voters into the log before the leader commits anything else. A voter
+ * without a directory id could come back with an empty disk and vote as if it had all records. Voters that have not
+ * fetched yet are added later and do not count for commits until then. True when this is done or not needed.
  */
 export function pollNames(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;

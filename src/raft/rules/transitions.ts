@@ -21,7 +21,7 @@ function enter(replica: Replica, state: RoleState): void {
   if (old.role === "leader" && state.role !== "leader") dismiss(replica, old);
 }
 
-/** Answers all requests that wait for a leader that no longer leads. */
+/** Responds to all requests that are still waiting at a former leader. */
 function dismiss(replica: Replica, leader: LeaderState): void {
   leader.held.dismiss(replica);
   const change = leader.change;
@@ -74,8 +74,8 @@ export function becomeVoted(replica: Replica, candidate: ReplicaKey): void {
 }
 
 /**
- * After so many lost leaders in a row an observer follows the leader that the others name, although it seemed to be
- * gone.
+ * After this many lost leaders in a row, an observer follows the leader that the others report, even if that leader
+ * seemed to be gone.
  */
 const MAX_LOST_LEADERS = 4;
 
@@ -155,7 +155,7 @@ export function becomeLeader(replica: Replica): void {
   appendEpochStart(replica, candidate.tally.granting);
 }
 
-/** The voter set and version that came with the format step go into the log behind the first LeaderChange. */
+/** The voter set and version from the format step are appended after the first LeaderChange. */
 function appendEpochStart(replica: Replica, grantingVoters: readonly ReplicaKey[]): void {
   const voters = replica.voters.voters;
   const records: ControlRecord[] = [{

@@ -9,7 +9,7 @@ import type { FollowerState } from "../state/role_state.ts";
 import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../types.ts";
 import { isNamedBy, keyOf, keyText, sameReplica } from "../state/voters.ts";
 
-/** This replica as its entry in the voter set should say. */
+/** The entry that this replica should have in the voter set. */
 function localVoter(replica: Replica): Voter {
   return { ...replica.localKey, endpoints: replica.config.localEndpoints, ...SUPPORTED_KRAFT_VERSIONS };
 }
@@ -24,7 +24,9 @@ export function isSameEntry(left: Voter, right: Voter): boolean {
     });
 }
 
-/** This voter's entry with its new endpoints or versions; undefined when it has none, or is no voter. */
+/**
+ * This voter's entry with its new endpoints or versions; undefined when nothing is new, or the replica is not a voter.
+ */
 export function changedEntry(replica: Replica): Voter | undefined {
   const { config, localKey, voters } = replica;
   const entry = voters.voter(localKey.id);

@@ -1,6 +1,6 @@
 /**
- * What raft knows of the log: where it starts and ends, what is durable, which epoch holds which offsets. The
- * records themselves are the driver's.
+ * Raft's view of the log: its start and end, its durable part, and the offsets of each epoch. The driver holds the
+ * records themselves.
  */
 
 import { assert, present } from "../../core/assert.ts";

@@ -118,7 +118,7 @@ export class Peers {
     return null;
   }
 
-  /** The back-off doubles with each failure in a row, up to a quarter of the fetch timeout, less a random part. */
+  /** The back-off doubles with each consecutive failure, up to a quarter of the fetch timeout, minus a random part. */
   #backOff(peer: Peer, nowMs: number): void {
     const { retryBackoffMs, fetchTimeoutMs, random } = this.#config;
     const mostMs = Math.max(retryBackoffMs, fetchTimeoutMs / 4);

@@ -7,7 +7,7 @@ import type { QuorumDescription, ReplicaKey, ReplicaProgress, Voter, VotersAt } 
 import { keyOf, keyText, sameReplica } from "./voters.ts";
 
 export interface Progress {
-  /** The voter's key if it is one: a static voter set does not know directories. */
+  /** The voter's key if the replica is a voter: a static voter set has no directory ids. */
   key: ReplicaKey;
   /** The replica's key as it sends it. */
   reportedKey: ReplicaKey;

@@ -34,7 +34,7 @@ export class Replica {
   hasJoined = false;
   /** Elections in a row that this replica has lost. */
   lostElections = 0;
-  /** The newest epoch whose leader has resigned: a node that still names this leader is behind. */
+  /** The newest epoch whose leader has resigned: a node that still reports this leader is out of date. */
   endedEpoch: LeaderEpoch = NO_EPOCH;
   /** How many leaders in a row were gone before they answered. */
   lostLeaders = 0;
@@ -83,7 +83,9 @@ export class Replica {
     return this.config.localKey;
   }
 
-  /** Whether this replica is a voter. With another disk than the voter set names it is an observer (KIP-853). */
+  /**
+   * Whether this replica is a voter. If its disk differs from the one in the voter set, it is an observer (KIP-853).
+   */
   get isVoter(): boolean {
     return this.config.canBeVoter && this.voters.includes(this.localKey);
   }
@@ -121,7 +123,7 @@ export class Replica {
     let first = this.effects.length;
     while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
-    // The driver has not heard of that leader.
+    // The driver was never notified of that leader.
     if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
     this.emit({ type: "persist", state });
   }
@@ -191,8 +193,8 @@ export class Replica {
   }
 
   /**
-   * The fetch timeout, with a random part: the leader's last responses reach all followers together, and without it
-   * all would become candidates at the same moment and split the votes.
+   * The fetch timeout plus jitter. The leader's last responses reach all followers together, so without jitter all
+   * would become candidates at the same moment and split the votes.
    */
   fetchDeadlineMs(): number {
     const { fetchTimeoutMs, electionTimeoutMs, random } = this.config;

@@ -54,7 +54,7 @@ export interface VoterChange {
   readonly kind: ChangeVoterResponse["type"];
   /** Null once answered. */
   token: number | null;
-  /** The voter that joins, leaves or changes; null when the set stays but goes into the log. */
+  /** The voter that joins, leaves or changes; null when the set is written to the log unchanged. */
   readonly voter: Voter | null;
   readonly ackWhenCommitted: boolean;
   readonly deadlineMs: number;
@@ -105,7 +105,7 @@ export type PendingWork =
     readonly epochStarts: readonly EpochStart[];
     readonly voterSets: readonly VotersAt[];
     readonly kraftVersions: readonly KRaftVersionAt[];
-    /** The leader's high watermark that came with fetched records; -1 for the leader's own. */
+    /** The leader's high watermark that came with fetched records; -1 for the leader's own appends. */
     readonly highWatermark: Offset;
   }
   | { readonly kind: "install"; readonly snapshotId: OffsetAndEpoch };

@@ -89,8 +89,8 @@ export class VoterHistory {
   }
 
   /**
-   * Replaces everything with the content of a snapshot. A snapshot without voters or version is one of a static
-   * quorum, where the configured ones stay.
+   * Replaces everything with the content of a snapshot. A snapshot without voters or version belongs to a static
+   * quorum, which keeps its configured values.
    */
   installSnapshot(voters: VotersAt | null, version: KRaftVersionAt | null): void {
     this.#sets = voters === null ? this.#sets.filter(({ offset }) => offset < 0) : [voters];

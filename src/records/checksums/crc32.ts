@@ -8,7 +8,7 @@ const table = Int32Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
-/** The CRC32 of some bytes whose checksum is `crc` followed by `bytes` from `from` to `to`, unsigned. */
+/** Extends the CRC32 `crc` with `bytes` from `from` to `to`; the result is unsigned. */
 export function extendCrc32(crc: number, bytes: Uint8Array, from: number, to: number): number {
   let rest = ~crc;
   for (let at = from; at < to; at++) rest = (rest >>> 8) ^ table[(rest ^ bytes[at]!) & 255]!;

@@ -9,7 +9,7 @@ import { BUFFER_AT, CHUNK_BYTES, WASM_BASE64 } from "./crc32c_wasm.ts";
 const POLYNOMIAL = 0x82f63b78;
 /** Below this many bytes the tables here are faster, by measurement. */
 const WASM_FROM_BYTES = 192;
-/** How many bytes of long inputs the tables take before the module is loaded. */
+/** How many bytes of long inputs are processed with the tables before the module is loaded. */
 const LOAD_FROM_BYTES = 262144;
 const TABLE_COUNT = 16;
 
@@ -35,7 +35,7 @@ export function crc32c(bytes: Uint8Array, from = 0, to: number = bytes.length): 
   return extendCrc32c(0, bytes, from, to);
 }
 
-/** The CRC32C of some bytes whose checksum is `crc` followed by `bytes` from `from` to `to`. */
+/** Extends the CRC32C `crc` with `bytes` from `from` to `to`. */
 export function extendCrc32c(crc: number, bytes: Uint8Array, from = 0, to: number = bytes.length): number {
   const update = to - from < WASM_FROM_BYTES ? updateByTables : updateLong;
   return ~update(~crc, bytes, from, to) >>> 0;
@@ -62,8 +62,8 @@ export const updateByTables: Update = (start, bytes, from, to) => {
 let bytesByTables = 0;
 
 /**
- * Loads the module after enough long inputs to be worth the milliseconds, which a cold start does not have. Uses the
- * tables for good when that fails.
+ * Loading the module takes milliseconds, which a cold start cannot spare, so it is loaded only after enough long
+ * inputs. If loading fails, the tables are used permanently.
  */
 let updateLong: Update = (start, bytes, from, to) => {
   bytesByTables += to - from;

@@ -24,8 +24,8 @@ export function compressionName(id: number): CompressionName | undefined {
 }
 
 /**
- * The levels of KIP-390 (`compression.gzip.level` and so on): least, greatest and default. gzip's default is zlib's
- * own choice. LZ4 takes every level but has one speed here, that of Kafka's default.
+ * The levels of KIP-390 (`compression.gzip.level` and so on): minimum, maximum and default. gzip's default is zlib's
+ * own choice. LZ4 accepts every level, but here always runs at the speed of Kafka's default.
  */
 export const compressionLevels = {
   gzip: { min: 1, max: 9, default: -1 },
@@ -34,8 +34,8 @@ export const compressionLevels = {
 } as const;
 
 /**
- * What `bytes` hold decompressed: a view of `bytes` for "none", else new bytes. Throws {@link DecompressError}
- * when they are malformed or hold more than `maxOutputBytes`; no more than that is ever allocated.
+ * Decompresses `bytes`: returns a view of `bytes` for "none", else new bytes. Throws {@link DecompressError} when they
+ * are malformed or the output exceeds `maxOutputBytes`; no more than that is ever allocated.
  */
 export function decompress(codec: CompressionName, bytes: Uint8Array, maxOutputBytes: number): Uint8Array {
   switch (codec) {
@@ -53,18 +53,21 @@ export function decompress(codec: CompressionName, bytes: Uint8Array, maxOutputB
   }
 }
 
-/** Whether there was more to decompress than was allowed. */
+/** Whether the decompressed output exceeded its limit. */
 export function isTooLarge(error: unknown): boolean {
   return error instanceof DecompressError && error.reason === "bomb";
 }
 
-/** What is compressed or decompressed in one turn at most, before compression: a few milliseconds' work. */
+/** The most uncompressed bytes that one turn compresses or decompresses: a few milliseconds' work. */
 export const AT_ONCE_BYTES = 4 * 1024 * 1024;
 
 /** Output up to this size, in bytes, may wait for the garbage collector. */
 const LEFT_TO_COLLECTOR_BYTES = 1024 * 1024;
 
-/** Frees what {@link decompress} made of `source`, when it is large: many megabytes would stay too long otherwise. */
+/**
+ * Frees the output that {@link decompress} produced from `source`, if it is large: otherwise many megabytes would stay
+ * allocated too long.
+ */
 export function discard(output: Uint8Array, source: Uint8Array): void {
   const { buffer } = output;
   if (buffer === source.buffer || buffer.byteLength <= LEFT_TO_COLLECTOR_BYTES) return;
@@ -72,9 +75,9 @@ export function discard(output: Uint8Array, source: Uint8Array): void {
 }
 
 /**
- * `bytes` compressed: a view of `bytes` for "none", else new bytes. `level` is Kafka's default by default, and without
- * meaning for none and snappy. A level outside {@link compressionLevels} is a broken invariant: configuration is
- * checked before it comes here.
+ * Compresses `bytes`: returns a view of `bytes` for "none", else new bytes. `level` defaults to Kafka's default, and is
+ * ignored for none and snappy. A level outside {@link compressionLevels} is a broken invariant, because the
+ * configuration is validated earlier.
  */
 export function compress(codec: CompressionName, bytes: Uint8Array, level?: number): Uint8Array {
   switch (codec) {
@@ -92,7 +95,7 @@ export function compress(codec: CompressionName, bytes: Uint8Array, level?: numb
   }
 }
 
-/** The level to use, {@link compressionLevels}' default by default. */
+/** The level to use; the default comes from {@link compressionLevels}. */
 export function checkedLevel(codec: keyof typeof compressionLevels, level: number | undefined): number {
   const { min, max, default: byDefault } = compressionLevels[codec];
   if (level === undefined || level === byDefault) return byDefault;

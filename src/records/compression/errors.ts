@@ -2,7 +2,7 @@
 
 import { DecodeError } from "../../core/errors.ts";
 
-/** The payload is not what its compression type says, or it holds more than the caller allows. */
+/** The payload does not match its compression type, or its output exceeds the caller's limit. */
 export class DecompressError extends DecodeError {
   override readonly name: string = "DecompressError";
   /** "bomb": more output than allowed; "corrupt": malformed; "unsupported": this runtime lacks the codec. */

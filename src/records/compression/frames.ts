@@ -1,4 +1,4 @@
-/** What the frames of LZ4 and Zstandard have in common: both begin with a magic, and some are to be skipped. */
+/** Shared code for LZ4 and Zstandard frames: both begin with a magic, and some frames must be skipped. */
 
 import { corrupt } from "./errors.ts";
 import { uint32At } from "./little_endian.ts";
@@ -12,8 +12,8 @@ export function need(codec: string, bytes: Uint8Array, at: number, length: numbe
 }
 
 /**
- * The position of the first frame with `magic` from `from` on; the end of `bytes` when only frames to skip follow.
- * Throws DecompressError for anything else.
+ * The position of the first frame with `magic` at or after `from`; the end of `bytes` when only skippable frames
+ * follow. Throws DecompressError for anything else.
  */
 export function findFrame(codec: string, bytes: Uint8Array, from: number, magic: number): number {
   let at = from;

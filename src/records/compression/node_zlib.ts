@@ -17,7 +17,10 @@ import type { Output } from "./output.ts";
 const STREAM_CHUNK_BYTES = 256 * 1024;
 export const IN_PIECES = { chunkSize: STREAM_CHUNK_BYTES };
 
-/** node:zlib takes limits from 1 up to what a buffer can hold, which differs by runtime but is never less. */
+/**
+ * node:zlib accepts limits from 1 up to the maximum buffer size, which differs by runtime but is never below this
+ * value.
+ */
 const MAX_BUFFER_BYTES = 0x7fffffff;
 
 /**

@@ -16,7 +16,7 @@ export class Output {
     this.buffer = new Uint8Array(Math.min(maxBytes, expectedBytes));
   }
 
-  /** How many bytes may still come. */
+  /** How many more bytes may be added. */
   get room(): number {
     return this.maxBytes - this.length;
   }

@@ -1,6 +1,6 @@
 /**
- * Zstandard (RFC 8878) with node:zlib. It accepts truncated frames and, in Deno, stops after the first of several. So
- * the frames are found here first, and each is decompressed separately.
+ * Zstandard (RFC 8878) with node:zlib. That library accepts truncated frames and, in Deno, stops after the first of
+ * several. So this module finds the frames first, and decompresses each separately.
  */
 
 import * as zlib from "node:zlib";
@@ -20,7 +20,10 @@ const MAX_BLOCK_BYTES = 131_072;
 /** Node has zstd from 22.15 on; Deno and Bun have it. */
 const hasZstd = typeof zlib.zstdDecompressSync === "function";
 
-/** What the package gives to an older Node. It works on whole frames, so large ones take one long step. */
+/**
+ * The fallback that the package provides for older Node versions. It works on whole frames, so a large frame takes one
+ * long step.
+ */
 interface SpareZstd {
   compress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer>;
   /** Null when the content has more than `capacity` bytes. Throws for a corrupt frame. */
@@ -121,7 +124,7 @@ export async function zstdDecompressInSlices(
   }
 }
 
-/** The frames in `bytes` that have content. Throws DecompressError where they end or are malformed. */
+/** The frames in `bytes` that have content. Throws DecompressError when they are truncated or malformed. */
 function* framesOf(bytes: Uint8Array): Generator<Frame> {
   let at = 0;
   do {
@@ -185,7 +188,7 @@ export async function zstdCompressInSlices(
   await sendThrough(zlib.createZstdCompress(optionsFor(bytes, level)), bytes, to);
 }
 
-/** With the size of the content, a frame says how much its reader must allocate. */
+/** A frame that includes its content size tells its reader how much to allocate. */
 function optionsFor(
   bytes: Uint8Array,
   level: number,

@@ -20,8 +20,8 @@ export interface Candidate extends Pick<StoredSchema, "subject" | "metadata"> {
 }
 
 /**
- * The reasons why `candidate` is not compatible with `versions`, the oldest first; none when it is. The messages
- * look as those of Confluent's registry.
+ * The reasons why `candidate` is not compatible with `versions`, the oldest first; empty when it is compatible. The
+ * messages match those of Confluent's registry.
  */
 export async function incompatibilities(
   candidate: Candidate,
@@ -43,7 +43,7 @@ export async function incompatibilities(
     const old = basis.schemas.stored(version, basis.state);
     const reason = await old.whyUnusable();
     if (reason !== null) {
-      // It came from another registry, and would block its subject for ever.
+      // The version came from another registry, and would block its subject for ever.
       basis.logger.warn("the compatibility check skips a version that cannot be parsed", {
         subject: version.subject,
         version: version.version,
@@ -64,7 +64,7 @@ export async function incompatibilities(
   return [];
 }
 
-/** The names of fields that may not be used, with commas between them: a property of the metadata. */
+/** The metadata property with the comma-separated names of fields that may not be used. */
 const RESERVED = "confluent:reserved";
 
 /** Finds fields with reserved names, and reserved names that were removed (`validateFields`). */
@@ -86,7 +86,7 @@ async function reservedFields(
   ];
 }
 
-/** With a compatibility group, only versions count whose metadata has the same value under that name. */
+/** With a compatibility group, a version counts only if its metadata has the same value under that name. */
 function inGroup(
   { metadata }: Candidate,
   versions: readonly StoredSchema[],
@@ -110,8 +110,8 @@ async function differences(
 }
 
 /**
- * The changes that a lenient policy allows in JSON Schema: properties may be added and removed, whatever the others
- * are.
+ * The changes that a lenient policy allows in JSON Schema: properties may be added and removed, regardless of the other
+ * properties.
  */
 const LENIENT =
   /^(?:(?:ADDITIONAL|UNEVALUATED)_PROPERTIES_(?:NARROWED|REMOVED)|PROPERTY_(?:ADDED_TO_OPEN|(?:ADDED|REMOVED)_NOT_COVERED_BY_PARTIALLY_OPEN)_CONTENT_MODEL)$/;

@@ -8,7 +8,7 @@ const VERSION = "confluent:version";
 
 type Contract = Pick<StoredSchema, "metadata" | "ruleSet">;
 
-/** The number that a schema will have as a version. */
+/** The version number that a schema will get. */
 export interface ComingVersion {
   readonly number: number;
   /** Whether the client requested a certain version. */
@@ -16,8 +16,9 @@ export interface ComingVersion {
 }
 
 /**
- * The metadata and rules of a schema: its own, or those of the previous version, over the defaults and under the
- * overrides of its subject. `version` is null when a schema is only looked up.
+ * The metadata and rules of a schema: its own, or those of the previous version. They take precedence over the
+ * subject's defaults, and the subject's overrides take precedence over them. `version` is null when a schema is only
+ * looked up.
  */
 export function contractOf(
   own: Contract,
@@ -58,7 +59,10 @@ export function isSameContract(sent: Contract, one: Contract): boolean {
   return textOf(sent.ruleSet) === textOf(one.ruleSet) && textOf(sent.metadata) === textOf(one.metadata);
 }
 
-/** The same without the number in the metadata; one that was sent must be the number of the version. */
+/**
+ * Like {@link isSameContract}, ignoring the version number in the metadata; if a number was sent, it must equal the
+ * version's number.
+ */
 export function isSameButForNumber(sent: Contract, one: Contract & Pick<StoredSchema, "version">): boolean {
   const number = sent.metadata?.properties?.[VERSION];
   if (number !== undefined && number !== String(one.version)) return false;
@@ -92,7 +96,7 @@ function mergeMetadata(a: Metadata, b: Metadata): Metadata {
   };
 }
 
-/** A rule replaces the one of its name. */
+/** A rule replaces the rule with the same name. */
 export function mergeRules(a: RuleSet, b: RuleSet): RuleSet {
   const older = new Map(listsOf(a));
   const lists = listsOf(b).map(([kind, newer]) => {

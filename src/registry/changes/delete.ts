@@ -6,7 +6,7 @@ import { checkWritable } from "./register.ts";
 import type { Basis, Decision } from "../registry.ts";
 import { withoutSettings } from "./settings.ts";
 
-/** Deletes a subject; the result is the numbers of the versions that are gone with it. */
+/** Deletes a subject and returns the numbers of its deleted versions. */
 export function deleteSubject(subject: string, basis: Basis, isPermanent: boolean): Decision<number[]> {
   const { state } = basis;
   if (!state.has(subject, "with")) throw refusals.noSubject(subject);
@@ -23,7 +23,7 @@ export function deleteSubject(subject: string, basis: Basis, isPermanent: boolea
   return { records, result };
 }
 
-/** Deletes a version and returns its number. `asked` is the client's name for it. */
+/** Deletes a version and returns its number. `asked` is the version as the client specified it. */
 export function deleteVersion(
   subject: string,
   asked: number | "latest",
@@ -51,7 +51,7 @@ export function deleteVersion(
   };
 }
 
-/** Throws while a softly deleted schema refers to one of them: its records need these types. */
+/** Throws while a soft-deleted schema refers to one of the versions: that schema's records need their types. */
 function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
   const leaving = new Set(versions);
   for (const { subject, version } of versions) {

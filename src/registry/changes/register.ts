@@ -22,11 +22,11 @@ export function checkWritable(subject: string, basis: Basis): void {
 /** The version that a client gets for its schema. */
 export interface Registration {
   readonly version: StoredSchema;
-  /** Whether the response must have the whole version: it has metadata or rules, or more than was sent. */
+  /** Whether the response must contain the whole version, because it has metadata or rules, or more than was sent. */
   readonly isCompleted: boolean;
 }
 
-/** Adds a schema to the versions of its subject, unless it is one of them. */
+/** Adds a schema to the versions of its subject, unless it is already one of them. */
 export async function register(request: SentSchema, basis: Basis): Promise<Decision<Registration>> {
   const { state } = basis;
   const { subject } = request;
@@ -83,7 +83,7 @@ function comparableTo(
   return isImport ? versions.filter((one) => one.version === version) : [];
 }
 
-/** A schema without a text is that of the version before it, with other metadata. */
+/** A schema without a text takes the text of the previous version, with different metadata. */
 function whole(sent: SentSchema, previous: StoredSchema | undefined): SentSchema {
   if (sent.schema.trim() !== "") return sent;
   if (previous === undefined) throw refusals.invalidSchema("Empty schema");
@@ -99,7 +99,7 @@ function checkMode({ subject, id }: SentSchema, mode: string): void {
   throw refusals.notPermitted(`Subject ${subject} in context ${contextOf(subject)} is not in ${name} mode`);
 }
 
-/** The id of a schema: the one that it has in another subject, or the next one. */
+/** The id of a schema: its existing id in another subject, or the next id. */
 function idFor(schema: SentSchema, { state }: Basis): number {
   const context = contextOf(schema.subject);
   if (schema.id === null) return state.idOf(schema, context) ?? state.maxId(context) + 1;
@@ -139,7 +139,9 @@ function stored(
   return { records, result: value };
 }
 
-/** The deleted versions whose schema is registered again: they are not needed, unless schemas refer to them. */
+/**
+ * The deleted versions whose schema is registered again: they are no longer needed, unless other schemas refer to them.
+ */
 function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.versions(subject, "only").filter((one) =>
     one.id === id && one.version < version && state.referrers(subject, one.version, "with").length === 0

@@ -1,4 +1,4 @@
-/** What the rules of a schema, or of a subject's settings, must have. Clients apply them, and rely on it. */
+/** Validates the rules of a schema or of a subject's settings. Clients apply the rules and rely on this validation. */
 
 import { listsOf } from "./data_contract.ts";
 import { refusals } from "../errors.ts";
@@ -39,7 +39,7 @@ function checkRule({ name = "", type, mode, onSuccess, onFailure }: Rule, modes:
     );
   }
   if (!type) throw refusals.invalidRules(`Missing rule type in rule '${name}'`);
-  // Clients take a rule without a mode for one that fits its list.
+  // Clients assume that a rule without a mode fits its list.
   if (mode !== undefined && !modes.includes(mode)) {
     throw refusals.invalidRules(`Invalid mode ${mode} in rule '${name}'; expected ${modes.join(", ")}`);
   }

@@ -18,7 +18,7 @@ const MAX_SCHEMA_LENGTH = 1_048_576;
 export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "deleted"> {
   /** Given in import mode only; null otherwise. */
   readonly id: number | null;
-  /** The number of a version that is wanted; -1 for the newest one, or a new one; null for any that has the schema. */
+  /** The requested version number; -1 for the newest or a new version; null for any version that has the schema. */
   readonly version: number | null;
   /** Whether to normalize its text. */
   readonly normalize: boolean;
@@ -40,8 +40,8 @@ export function plainSchema(given: Pick<SentSchema, "subject" | "schema" | "sche
 }
 
 /**
- * The version that has exactly the text that was sent. Most requests are for one, and so need no parser. That also finds
- * versions from another registry that the parser refuses.
+ * The version that has exactly the text that was sent. Most requests match such a version, and so need no parser. This
+ * also finds versions from another registry that the parser rejects.
  */
 export async function findVerbatim(
   sent: SentSchema,
@@ -77,7 +77,7 @@ export async function lookUp(
     await findNormalized(found.text, alike, basis);
 }
 
-/** The same, also when the version was stored as it was written, or normalized by a release that does it otherwise. */
+/** Also finds a version that was stored as written, or normalized by a release with different rules. */
 async function findNormalized(
   text: SentSchema,
   versions: readonly StoredSchema[],
@@ -86,7 +86,7 @@ async function findNormalized(
   if (!text.normalize) return undefined;
   for (const one of versions.toReversed()) {
     if (one.schemaType !== text.schemaType) continue;
-    // One that was imported may have a text that nobody can read.
+    // An imported version may have a text that cannot be parsed.
     const stored = schemas.stored(one, state);
     if (await stored.whyUnusable() !== null) continue;
     const schema = (await refusing(stored.textIn("normalized"), one))!;
@@ -95,7 +95,7 @@ async function findNormalized(
   return undefined;
 }
 
-/** The same, also when it was normalized by a release that wrote the default 0.0 as 0. */
+/** Also finds a version that was normalized by a release that wrote the default 0.0 as 0. */
 export function findRegistered(
   text: SentSchema,
   versions: readonly StoredSchema[],
@@ -124,7 +124,7 @@ export async function candidateOf(sent: SentSchema, basis: Basis): Promise<Candi
   return { subject: sent.subject, metadata: sent.metadata, parsed: found.parsed };
 }
 
-/** Throws for a flaw in a new schema that must have none. */
+/** Throws if a new schema has a flaw and flaws are not allowed. */
 export function checkFlaws({ facts, text }: Canonical, { isStrict, state }: Basis): void {
   const targets = new Map<string, string>();
   // A schema that is imported with its id stays as the other registry has accepted it.
@@ -149,7 +149,7 @@ function find(sent: SentSchema, versions: readonly StoredSchema[]): StoredSchema
     same.findLast((one) => isSameButForNumber(sent, one));
 }
 
-/** The same, also when the client has sent the text with its references inlined. */
+/** Like {@link find}, but also matches when the client has sent the text with its references inlined. */
 export async function findSame(
   { text, parsed }: Canonical,
   versions: readonly StoredSchema[],
@@ -172,7 +172,7 @@ function referenceFields({ name, subject, version }: SchemaReference) {
 export interface Canonical {
   readonly parsed: FencedSchema;
   readonly facts: SchemaFacts;
-  /** What was sent, with the text that is stored and the real versions of its references. */
+  /** The schema as sent, but with the text to store and the resolved versions of its references. */
   readonly text: SentSchema;
 }
 

@@ -1,4 +1,4 @@
-/** Compatibility levels and modes: of a subject, of a context, or with null of the whole registry. */
+/** Compatibility levels and modes of a subject, a context, or (with null) the whole registry. */
 
 import { levelOf } from "./compatibility.ts";
 import { refusals } from "../errors.ts";

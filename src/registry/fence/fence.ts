@@ -1,7 +1,7 @@
 /**
- * The fence around all work on users' schemas and records. Jobs run in helper processes, which start on first use,
- * leave when idle, and end themselves at a limit of time or memory. They are processes, because no runtime but Node
- * limits the memory of a thread, and Node only its heap.
+ * The fence isolates all work on users' schemas and records. Jobs run in helper processes, which start on first use,
+ * exit when idle, and kill themselves at a time or memory limit. Helpers are processes because only Node can limit the
+ * memory of a thread, and only its heap.
  */
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -14,14 +14,14 @@ import { type Helper, HelperError, HelperProcess, LimitError } from "./helper.ts
 import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
 const MAX_HELPERS = 3;
-/** How many helpers one party may keep busy. All parties that passed a limit lately count as one. */
+/** How many helpers one party may keep busy. All parties that recently exceeded a limit count as one. */
 const MAX_OF_PARTY = 2;
 const SUSPECT_MS = 60_000;
-/** Another helper starts when a job has waited so long. */
+/** Another helper starts when a job has waited this long. */
 const PATIENCE_MS = 25;
 const IDLE_MS = 30_000;
 const START_TIMEOUT_MS = 60_000;
-/** A helper forgets its schemas when it has more of them, or longer texts. */
+/** A helper clears its schema cache when the number of schemas or their text length exceeds these limits. */
 const MAX_KEPT_SCHEMAS = 1_000;
 const MAX_KEPT_LENGTH = 4 * 1024 * 1024;
 
@@ -38,7 +38,7 @@ export interface FenceParts {
 }
 
 export interface Order {
-  /** For whom the job is, such as a topic or a subject. */
+  /** The owner of the job, such as a topic or a subject. */
   readonly party: string;
   readonly schemas: readonly SchemaSource[];
   readonly body?: readonly Uint8Array[];
@@ -62,7 +62,7 @@ export class Fence {
   readonly #parts: FenceParts;
   readonly #seats = new Set<Seat>();
   readonly #waiting = new Set<Waiting>();
-  /** When each party last passed a limit. */
+  /** When each party last exceeded a limit. */
   readonly #suspects = new Map<string, number>();
   readonly #keys = new WeakMap<SchemaSource, number>();
   #nextKey = 0;
@@ -75,7 +75,7 @@ export class Fence {
     this.#parts = parts;
   }
 
-  /** Throws `SchemaError`, which is a {@link LimitError} at a limit, and {@link HelperError}. */
+  /** Throws `SchemaError` (a {@link LimitError} when a limit is exceeded) and {@link HelperError}. */
   async run(task: Task, order: Order): Promise<Message<Reply>> {
     // A helper may have been killed from outside, also while it was idle.
     const reply = await this.#attempt(task, order).catch((error) => {

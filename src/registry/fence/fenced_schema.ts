@@ -8,12 +8,12 @@ import type { Form, SchemaFacts, Task } from "./messages.ts";
 export class FencedSchema {
   readonly source: SchemaSource;
   readonly fence: Fence;
-  /** Why its source is not complete; every question fails with it. */
+  /** Why its source is incomplete; every call fails with this error. */
   readonly failure: SchemaError | null;
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;
 
-  /** Nothing is parsed before the first question. */
+  /** Nothing is parsed before the first call. */
   constructor(
     source: SchemaSource,
     fence: Fence,

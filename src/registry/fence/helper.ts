@@ -1,4 +1,4 @@
-/** One helper process, as the process that started it sees it. */
+/** One helper process, as seen from its parent process. */
 
 import { humanBytes } from "../../core/text/amounts.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";

@@ -10,7 +10,7 @@ import { tagsIn, withEditedTags } from "./tag_edits.ts";
 import { dataEncoderOf } from "../../schemas/wire_format.ts";
 import type { Job, Message, Problem, Problems, RecordTask, Reply, Task } from "./messages.ts";
 
-/** A job on records ends after this time or this output with the items that are done, so that others get a turn. */
+/** After this much time or output, a job on records returns the finished items, so that other jobs get a turn. */
 const TURN_MS = 20;
 const TURN_BYTES = 1024 * 1024;
 /** These bound the reply, which the other process must read. */
@@ -71,7 +71,7 @@ export class JobRunner {
     const { nowMs, place } = this.#parts;
     const works = schemas.map((schema, index) => workOf(task, schema, index));
     const [items, data] = [new ByteReader(body), new ByteReader(body)];
-    // New memory costs more than decoding does.
+    // Allocating new memory costs more than the decoding.
     const output = this.#output = this.#output.capacity > 4 * TURN_BYTES ? new JsonOutput() : this.#output;
     output.reset();
     output.maxBytes = task.kind === "decode" ? task.maxJsonBytes : MAX_JSON_BYTES;
@@ -148,7 +148,7 @@ function workOf(task: RecordTask, schema: Schema, index: number): Work {
   };
 }
 
-/** Any error is one of this job alone: deep schemas overflow the stack, for example. */
+/** Any error affects only this job: deep schemas overflow the stack, for example. */
 function reasonOf(error: unknown): string {
   if (error instanceof RangeError && /call stack/.test(error.message)) return "it is nested too deeply";
   return messageOf(error).slice(0, MAX_MESSAGE_LENGTH);

@@ -8,7 +8,7 @@ import type { TagEdit } from "./tag_edits.ts";
 
 /** The first line of a helper. An upgrade may have replaced the program since the process started. */
 export const GREETING = `sluice ${VERSION} schema helper 1\n`;
-/** Begins the line on standard error with which a helper ends at a limit. */
+/** The prefix of the line that a helper prints on standard error when it exits at a limit. */
 export const LIMIT_MARK = "limit ";
 
 /** The limits of one job. */
@@ -28,12 +28,12 @@ export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames"
 export type RecordTask =
   /** Gives its JSON. */
   | { readonly kind: "decode"; readonly maxJsonBytes: number }
-  /** Gives the name of its record or message. */
+  /** Returns the name of the item's record or message type. */
   | { readonly kind: "inspect"; readonly checksData: boolean }
-  /** Gives the data for its JSON. `messages` has an entry for each schema. */
+  /** Encodes the item's JSON. `messages` has an entry for each schema. */
   | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
 
-/** Work on the first schema of a job. The second one is the other one of a comparison. */
+/** Work on the first schema of a job. In a comparison, the second schema is the other side. */
 export type Task =
   | { readonly kind: "facts" | "tags" | "isSameInFull" | "incompatibilities" }
   | { readonly kind: "form"; readonly form: Form }
@@ -58,7 +58,7 @@ export interface Reply {
   readonly isSpent?: boolean;
 }
 
-/** What is wrong with an item. "invalid" has no result; after the others the result is as much as there is. */
+/** The problem with an item. "invalid" has no result; the other kinds return as much of the result as exists. */
 export interface Problem {
   readonly kind: "invalid" | "breach" | "remark" | "limit";
   readonly text: string;
@@ -93,7 +93,7 @@ export async function readMessage<Head>(stream: Pick<InputStream, "read">): Prom
   return bytes && { head: JSON.parse(decodeUtf8(bytes, 0, headBytes)), body: bytes.subarray(headBytes) };
 }
 
-/** Null when the stream ends before. */
+/** Null when the stream ends too early. */
 export async function readBytes(
   stream: Pick<InputStream, "read">,
   length: number,

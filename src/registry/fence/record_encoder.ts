@@ -29,7 +29,7 @@ export async function checkWriter({ schema, message }: Writer, party: string): P
   }
 }
 
-/** For each part in order, a few at a time: its bytes with the id in front, or why it does not fit. */
+/** For each part in order, a few at a time: its bytes with the id in front, or why it does not match the schema. */
 export async function* encoded(
   parts: readonly Unwritten[],
   party: string,

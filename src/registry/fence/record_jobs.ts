@@ -6,14 +6,14 @@ import type { FencedSchema } from "./fenced_schema.ts";
 import { HelperError, LimitError } from "./helper.ts";
 import type { Problem, Problems, RecordTask } from "./messages.ts";
 
-/** The most items of a job, and their bytes. A larger item has a job of its own. */
+/** The maximum number of items and bytes in a job. A larger item gets a job of its own. */
 export const JOB_ITEMS = 4_096;
 export const JOB_BYTES = 256 * 1024;
 const JOB_SCHEMAS = 100;
 
 export interface Item {
   readonly schema: FencedSchema;
-  /** They must not change until the outcome is there. */
+  /** The bytes must not change until the outcome is available. */
   readonly bytes: Uint8Array;
   /** For encoding with Protobuf: the message, unless it is the first one. */
   readonly message?: string | undefined;
@@ -27,12 +27,12 @@ export interface Outcome {
 
 export type ItemTask = Exclude<RecordTask, { readonly kind: "encode" }> | { readonly kind: "encode" };
 
-/** The outcomes of the items in their order, a few at a time. No work is done for those that nobody takes. */
+/** The outcomes of the items in their order, a few at a time. Outcomes that nobody consumes are not computed. */
 export async function* outcomesOf(
   items: readonly Item[],
   { task, party }: { readonly task: ItemTask; readonly party: string },
 ): AsyncGenerator<readonly Outcome[]> {
-  /** The item that passed a limit. The outcomes before it were lost with the helper. */
+  /** The item that exceeded a limit. The outcomes before it were lost with the helper. */
   let stopped = null as { readonly index: number; readonly text: string } | null;
   let size = JOB_ITEMS;
   for (let done = 0; done < items.length;) {

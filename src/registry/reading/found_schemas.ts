@@ -1,6 +1,6 @@
 /**
- * Finds the schemas that records name, and decides whether to believe them. Any bytes that begin with 0 look as if they
- * named one: the long 17,000,000 is schema 1 and three bytes of data.
+ * Finds the schemas that records refer to, and decides whether to trust the reference. Any bytes that begin with 0 look
+ * like a reference: the long 17,000,000 reads as schema 1 and three bytes of data.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -39,11 +39,11 @@ export interface FindOptions<Found extends FoundSchema> {
 /** The size of a long or double. */
 export const NUMBER_BYTES = 8;
 
-/** A schema to decode with. A foreign one is under none of the subjects that the topic would use. */
+/** A schema to decode with. A foreign schema is not registered under any subject that the topic would use. */
 export interface Use<Found> {
   readonly found: Found;
   readonly isForeign: boolean;
-  /** For data that may also be a number. One failure among such data shows that they are numbers. */
+  /** Set for data that may also be a number. One decoding failure among such data shows that they are numbers. */
   readonly doubt?: { hasNumbers: boolean };
 }
 
@@ -53,11 +53,11 @@ export function mayBeNumbers(name: SchemaName): string {
     "than a schema id";
 }
 
-/** How long a schema is remembered that no record has, in milliseconds. */
+/** How long a schema that no record uses stays cached, in milliseconds. */
 const MAX_IDLE_MS = 300_000;
-/** The delay before a schema is requested again, in milliseconds: one that is unavailable, or that may have changed. */
+/** The delay before a schema that is unavailable or may have changed is requested again, in milliseconds. */
 const RETRY_MS = 30_000;
-/** The same for an unknown schema, which may be imported at any time. */
+/** The retry delay for an unknown schema, which may be imported at any time. */
 const UNKNOWN_MS = 1_000;
 /** How many schemas are fetched in parallel. */
 const MAX_TOGETHER = 100;
@@ -71,13 +71,13 @@ interface Known<Found> {
   readonly result: Found | string;
   /** When to ask again, in monotonic milliseconds. */
   readonly untilMs: number;
-  /** Whether it has decoded data of this column that could not be numbers. */
+  /** Whether the schema has decoded data of this column that could not be numbers. */
   isProven: boolean;
 }
 
 class ColumnSchemas<Found> {
   readonly byName: RecentMap<SchemaName, Known<Found>>;
-  /** Until then nothing is looked for. */
+  /** No look-ups happen before this time. */
   pausedUntilMs = -Infinity;
   outage = "";
   hasNumbers = false;
@@ -98,7 +98,10 @@ export class FoundSchemas<Found extends FoundSchema> {
     this.#columns = new RecentMap(MAX_IDLE_MS, this.#nowMs);
   }
 
-  /** Finds the schemas of `named`. The function gives the one for each of them and its size, or why it stays bytes. */
+  /**
+   * Finds the schemas of `named`. The returned function takes one of them and its size, and gives its schema or the
+   * reason why it stays bytes.
+   */
   async find(
     named: readonly (SchemaData | null)[],
     { maySee, ...column }: Column & { readonly maySee: (schema: Found) => boolean },
@@ -151,7 +154,7 @@ export class FoundSchemas<Found extends FoundSchema> {
     try {
       result = await this.#options.find(name, column) ?? UNKNOWN;
     } catch (error) {
-      // Refusals of a registry have one of its codes, whichever way they came.
+      // A registry's errors carry one of its codes, however they arrived.
       const { code } = error as { readonly code?: unknown };
       if (typeof code !== "number" || code < REFUSALS || code >= OUTAGES) throw error;
       result = messageOf(error);
@@ -162,8 +165,9 @@ export class FoundSchemas<Found extends FoundSchema> {
 }
 
 /**
- * A schema of the topic is believed. So is one of another topic, as in copies and dead letters, unless the data have the
- * size of numbers: then keys and plain values stay bytes, and records are decoded only while all of them fit.
+ * A schema of the topic is trusted. So is a schema of another topic, as in copies and dead letters, unless the data
+ * have the size of numbers. In that case keys and plain values stay bytes, and records are decoded only while all of
+ * them match the schema.
  */
 async function judgeOf<Found extends FoundSchema>(
   found: Found,

@@ -10,10 +10,10 @@ export const PLAIN_TYPES = ["long", "int", "short", "double", "uuid", "hex", "st
 export type PlainType = (typeof PLAIN_TYPES)[number];
 
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
-/** Longer ones are not converted, because that runs on the thread of a broker. */
+/** Longer data are not converted, because the conversion runs on the broker's thread. */
 const MAX_BYTES = 1024 * 1024;
 
-/** For each type: what it is, and its JSON; null for other bytes. */
+/** For each type: its description, and the conversion to JSON, which returns null for bytes of another type. */
 const READERS: Readonly<
   Record<PlainType, readonly [wanted: string, read: (bytes: Uint8Array) => string | null]>
 > = {

@@ -1,4 +1,7 @@
-/** Makes JSON of the keys and values that were written with a schema of a registry, or that the reader has explained. */
+/**
+ * Converts keys and values to JSON if they were written with a schema of a registry, or if the reader has specified
+ * their format.
+ */
 
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -20,10 +23,10 @@ const PARTS = ["key", "value"] as const;
 const SAMPLE = 64;
 /** The path to the first message of a Protobuf schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
-/** How many records that passed a limit are remembered: dashboards ask for the same ones again and again. */
+/** How many records that exceeded a limit are remembered: dashboards request the same ones again and again. */
 const MAX_REMEMBERED = 1_000;
 
-/** What was made of a key or value. */
+/** The result of decoding a key or value. */
 export interface Decoded<Found extends FoundSchema = FoundSchema> {
   /** UTF-8; null when it stays bytes. */
   readonly json: Uint8Array | null;
@@ -31,17 +34,17 @@ export interface Decoded<Found extends FoundSchema = FoundSchema> {
   readonly schema: Found | null;
   /** Why it stays bytes, or what is odd in its JSON. */
   readonly problem: string | null;
-  /** Whether it passed a limit of the fence, which took long. */
+  /** Whether it exceeded a limit of the fence, which took a long time. */
   readonly isAtLimit?: boolean;
 }
 
-/** A record with what was made of its key and value; nothing for those that name no schema. */
+/** A record with its decoded key and value; absent for a part that refers to no schema. */
 export type ReadableRecord<Found extends FoundSchema = FoundSchema> = FetchedRecord & {
   readonly decodedKey?: Decoded<Found> | undefined;
   readonly decodedValue?: Decoded<Found> | undefined;
 };
 
-/** The fields that a record in JSON has for what was made of its key or value. */
+/** The fields that describe a decoded key or value in a record's JSON. */
 export function decodedFields(part: RecordPart, decoded: Decoded | undefined): object | undefined {
   if (decoded === undefined) return undefined;
   const { json, problem } = decoded;
@@ -52,16 +55,16 @@ export function decodedFields(part: RecordPart, decoded: Decoded | undefined): o
   };
 }
 
-/** How the reader wants a key or value read: as a plain type, or with a schema of its own. */
+/** How to read a key or value: as a plain type, or with a schema that the reader supplies. */
 export type ReadAs = PlainType | FencedSchema;
 
 /** The options of a reader. */
 export interface Reading<Found extends FoundSchema> {
-  /** Calls the function for each record while it gives true. By default in one go. */
+  /** Calls the function for each record while it returns true. By default without pauses. */
   readonly walk?: (visit: (record: FetchedRecord) => boolean | Promise<boolean>) => Promise<void>;
   /** Whether the reader may see a schema; by default everybody may. */
   readonly maySee?: (schema: Found) => boolean;
-  /** Awaited whenever some decoded records were shown, which may be far larger than their bytes. */
+  /** Awaited after each group of decoded records was shown; they may be far larger than their encoded bytes. */
   readonly onProgress?: () => Promise<void>;
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
@@ -75,7 +78,7 @@ type Held<Found extends FoundSchema> = {
   -readonly [K in keyof ReadableRecord<Found>]: ReadableRecord<Found>[K];
 };
 
-/** A key or value that goes behind the fence. */
+/** A key or value that must be decoded behind the fence. */
 interface Pending<Found extends FoundSchema> extends Item {
   readonly record: number;
   readonly part: RecordPart;
@@ -117,7 +120,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       const { offset, timestamp } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      // Whether data are numbers shows in their neighbours.
+      // The neighbouring records show whether data are numbers.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
       return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
     });
@@ -170,7 +173,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     return true;
   }
 
-  /** Decides how each key and value is read, and does at once what needs no schema. */
+  /** Decides how each key and value is read, and immediately decodes those that need no schema. */
   async #prepare(
     records: readonly Held<Found>[],
     topic: string,
@@ -212,14 +215,17 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   }
 }
 
-/** The data for the reader's own schema. Bytes that seem to begin with an id may also be data from the first byte on. */
+/**
+ * The candidate data for the reader's own schema. Bytes that seem to begin with an id may also be plain data from the
+ * first byte on.
+ */
 function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
   if (named?.isInHeader) return [named.data];
   const whole = source.type === "PROTOBUF" ? concatenate([FIRST_MESSAGE, bytes]) : bytes;
   return named === null ? [whole] : [named.data, whole];
 }
 
-/** The reading that fits, of those with and without an id in front. */
+/** Picks the reading that matches: with or without an id in front. */
 function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Decoded<Found>): Decoded<Found> {
   if (second.problem !== null) return first;
   if (first.problem !== null) return second;
@@ -237,7 +243,7 @@ function decodedOf<Found extends FoundSchema>(
   const found = use?.found ?? null;
   if (use?.doubt?.hasNumbers) return { json: null, schema: null, problem: mayBeNumbers(use.found.id) };
   if (problem === null) return { json: bytes, schema: found, problem };
-  // Valid JSON is no accident, but many bytes are valid Avro or Protobuf in part.
+  // Bytes are never valid JSON by accident, but many bytes are partly valid Avro or Protobuf.
   const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
   const text = `${found === null ? "the given schema" : `schema ${found.id}`}: ${problem.text}`;
   return {

@@ -7,8 +7,8 @@ import type { RegistryState } from "../state.ts";
 import { contextOf, topicOf } from "../subjects.ts";
 
 /**
- * A version that has this id or GUID. Each context has ids of its own: that of the topic's subjects goes first, then the
- * default one.
+ * A version that has this id or GUID. Each context has its own ids: the context of the topic's subjects is searched
+ * first, then the default context.
  */
 export function schemaNamed(name: SchemaName, topic: string, state: RegistryState): StoredSchema | undefined {
   const all = typeof name === "string"
@@ -17,7 +17,7 @@ export function schemaNamed(name: SchemaName, topic: string, state: RegistryStat
   return all.find(({ subject }) => topicOf(subject) === topic) ?? all[0];
 }
 
-/** The same in a node's registry, which reads its topic only for a name that it does not know. */
+/** Like {@link schemaNamed}, in a node's registry, which reads its topic only for an unknown name. */
 export async function findNamed(
   name: SchemaName,
   topic: string,
@@ -30,7 +30,7 @@ export async function findNamed(
   return await known() ?? await registry.newest().then(known);
 }
 
-/** The versions of all subjects that are this schema now. Ids start again when the topic of the schemas is deleted. */
+/** The versions, in all subjects, that currently have this schema. Ids restart when the schemas topic is deleted. */
 export function versionsLike(stored: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.byId(stored.id, contextOf(stored.subject)).filter(({ schema }) => schema === stored.schema);
 }

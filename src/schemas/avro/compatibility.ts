@@ -1,6 +1,6 @@
 /**
- * Whether data that was written with one schema can be read with another one: the rules of the specification's "Schema
- * Resolution", with the names and places that Avro's Java library gives what breaks them.
+ * Checks whether data written with one schema can be read with another. Follows the specification's "Schema
+ * Resolution", and reports violations with the names and paths of Avro's Java library.
  */
 
 import { Pairs } from "../pairs.ts";
@@ -54,7 +54,7 @@ class Comparison {
    */
   readonly #known = new Pairs<{ canRead: boolean; readonly isReported: boolean }>();
 
-  /** Without a path, as for a branch that need not fit, nothing is reported. */
+  /** Nothing is reported without a path, as for a union branch that need not match. */
   canRead(reader: AvroType, writer: AvroType, path: string | null): boolean {
     const known = this.#known.get(reader, writer);
     if (known !== undefined && (known.canRead || known.isReported || path === null)) return known.canRead;

@@ -48,7 +48,7 @@ function hasValidFields({ fields }: RecordType, value: Readonly<Record<string, u
   );
 }
 
-/** Whether a value is one of the texts that stand for what JSON has no number for. */
+/** Whether a value is one of the strings for non-finite numbers, which JSON cannot represent. */
 export function isNotFinite(value: unknown): boolean {
   return value === "NaN" || value === "Infinity" || value === "-Infinity";
 }

@@ -20,14 +20,17 @@ import {
 type Fields = Readonly<Record<string, unknown>>;
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-/** Attributes that mean something for one type or another; Avro's library drops them where they mean nothing. */
+/** Attributes that have a meaning for some types; Avro's library drops them on the other types. */
 const RESERVED = new Set(
   ["type", "name", "namespace", "doc", "aliases", "fields", "items", "values", "size", "symbols"],
 );
 const FIELD_RESERVED = new Set(["name", "type", "doc", "default", "order", "aliases"]);
 /** How much of a schema a message quotes, in characters. */
 const MAX_SHOWN = 400;
-/** Captures comments. What is not closed extends to the end of the text, so that the search takes linear time. */
+/**
+ * Captures comments. An unclosed comment or string extends to the end of the text, so that the search takes linear
+ * time.
+ */
 const COMMENT_OR_STRING = /(\/\*[^]*?\*\/|\/\/[^\n]*)|\/\*[^]*|"[^"\\]*(?:\\[^][^"\\]*)*"?/g;
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
 const ORDERS = ["ascending", "descending", "ignore"] as const;
@@ -130,7 +133,7 @@ export class Parser {
     };
   }
 
-  /** What all named types have. */
+  /** The common fields of all named types. */
   #head(json: Fields, outer: string) {
     const name = json["name"];
     if (typeof name !== "string") throw new SchemaError(`No name in schema: ${shown(json)}`);
@@ -181,7 +184,7 @@ function shortened(text: string): string {
   return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}...` : text;
 }
 
-/** A name with a dot has its own namespace; ".Name" is in none. */
+/** A name with a dot has its own namespace; ".Name" has no namespace. */
 function fullNameOf(name: string, namespace: string): string {
   if (name.startsWith(".") && !name.includes(".", 1)) return name.slice(1);
   return name.includes(".") || namespace === "" ? name : `${namespace}.${name}`;

@@ -129,13 +129,13 @@ function inOrder<T>(entries: [string, T][], order: Order): [string, T][] {
   return order === "sorted" ? entries.sort(([left], [right]) => left < right ? -1 : 1) : entries;
 }
 
-/** Without the namespace where a reader adds it again. */
+/** Omits the namespace where a reader would infer it. */
 function shortName(fullName: string, namespace: string): string {
   const name = simpleNameOf(fullName);
   return namespaceOf(fullName) === namespace && !isPrimitive(name) ? name : fullName;
 }
 
-/** Whole numbers keep their digits; all others are what `Double.toString` makes of them. */
+/** Whole numbers keep their digits; all others are formatted like `Double.toString`. */
 function printNumber(text: string): string {
   const number = Number(text);
   if (!/[.eE]/.test(text) || !Number.isFinite(number)) return text;

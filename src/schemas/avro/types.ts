@@ -1,8 +1,8 @@
-/** An Avro schema after parsing: names are resolved, so that types refer to each other, in circles too. */
+/** A parsed Avro schema: names are resolved, so types refer to each other, possibly in cycles. */
 
 const PRIMITIVES = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const;
 
-/** The attributes that the specification gives no meaning, in the order in which they were written. */
+/** The attributes that the specification does not define, in the order in which they were written. */
 export type Attributes = ReadonlyMap<string, unknown>;
 
 export interface PrimitiveType {

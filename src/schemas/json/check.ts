@@ -1,6 +1,7 @@
 /**
- * Checks data with the library @cfworker/json-schema, and says in words what is wrong. It interprets a schema. Ajv
- * makes code first, which takes most of a minute for 3,000 properties, and it is wrong about `unevaluatedItems`.
+ * Validates data with the library @cfworker/json-schema, and describes the errors. That library interprets a schema.
+ * Ajv generates code first, which takes most of a minute for 3,000 properties, and it handles `unevaluatedItems`
+ * incorrectly.
  */
 
 import { format as formats, type OutputUnit, type Schema, validate } from "@cfworker/json-schema";
@@ -49,18 +50,18 @@ function prepared(schema: Subschema): Subschema {
   }
   const apart: Fields[] = [];
   if (typeof format === "string" && FORMATS.test(format)) copy["format"] = format;
-  // Only a format can be a function, which the patterns of other languages need.
+  // Patterns from other languages need a function, and only a format can be a function.
   if (typeof pattern === "string" && unicodeSource(pattern) !== pattern) {
     formats[`/${pattern}`] ??= finderOf(pattern)!;
     apart.push({ format: `/${pattern}` });
   } else copy["pattern"] = pattern;
-  // The library would count what a reference evaluates as evaluated in its siblings, too.
+  // The library would treat everything that a reference evaluates as evaluated in its siblings, too.
   if ($ref !== undefined) apart.push({ $ref });
   if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
   return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };
 }
 
-/** Tells the problem at the deepest place: of several alternatives, the one that accepts the most was probably meant. */
+/** Reports the deepest problem: of several alternatives, the one that accepts the most was probably intended. */
 function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown): string {
   // An error is followed by those that caused it.
   const causes = errors.filter(({ keywordLocation }, at) => {

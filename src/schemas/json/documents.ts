@@ -5,7 +5,7 @@ import { isFields } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { metaSchema } from "./keywords.ts";
 
-/** The year for those drafts that have no number any more. */
+/** Drafts that have no number are identified by their year. */
 export type Draft = 4 | 6 | 7 | 2019 | 2020;
 
 /** A schema inside of a document. */
@@ -21,7 +21,7 @@ export interface Place {
 /** The URI of a schema that has none. */
 const NO_URI = "schema:///";
 
-/** The schemas of schemas, which describe every draft. */
+/** The meta-schemas, which describe each draft. */
 const META_SCHEMA = /^https?:\/\/json-schema\.org\/draft/;
 
 /** Keywords whose values are data, where `$id` and similar names have no meaning. */
@@ -40,7 +40,7 @@ function resolve(base: string, reference: string): string {
 
 export class Documents {
   readonly root: Place;
-  /** What other schemas are called where this one was registered. */
+  /** Other schemas, by the names that they had where this schema was registered. */
   readonly #named = new Map<string, Place>();
   /** Everything with its own URI, including anchors. */
   readonly #identified = new Map<string, Place>();

@@ -22,7 +22,7 @@ export type Form =
 
 export interface Keyword {
   readonly form: Form;
-  /** The only data that the keyword limits; any data when left out. */
+  /** The only type of data that the keyword constrains; all types when omitted. */
   readonly group?: Group;
   /** The first draft that has it, for those that older drafts skip. */
   readonly since?: Draft;

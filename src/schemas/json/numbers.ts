@@ -14,8 +14,8 @@ function magnitudeOf(token: string): bigint | undefined {
 }
 
 /**
- * Replaces the large numbers of data and schema by different doubles in the same order, and back in a message. Null when
- * they are different doubles already.
+ * Replaces the large numbers of data and schema with distinct doubles in the same order, and restores them in a
+ * message. Null when they are already distinct as doubles.
  */
 export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   if (!/\d{16}/.test(json)) return null;

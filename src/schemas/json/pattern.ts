@@ -2,7 +2,10 @@
 
 import { RE2JS } from "re2js";
 
-/** The pattern as JavaScript takes it with the flag `u`, which JSON Schema prescribes; null where it does not. */
+/**
+ * The pattern in a form that JavaScript accepts with the flag `u`, which JSON Schema prescribes; null when JavaScript
+ * rejects it.
+ */
 export function unicodeSource(pattern: string): string | null {
   // Other languages allow a backslash before any punctuation.
   const source = pattern.replace(

@@ -16,7 +16,7 @@ export function editTags(canonical: string, edit: EditTags): string {
   return printExact(schema);
 }
 
-/** `path` is that of the schema, with a dot behind it, and `names` are those that it has as a part of another one. */
+/** `path` is the schema's path with a trailing dot, and `names` are its names as a part of another schema. */
 function visit(schema: unknown, path: string, names: readonly EntityName[], edit: EditTags): void {
   if (!isFields(schema)) return;
   const isRecord = kindOf(schema) === "object" || isFields(schema["properties"]);
@@ -36,7 +36,7 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
   for (const keyword of COMBINATIONS) {
     const parts = schema[keyword];
     if (!Array.isArray(parts)) continue;
-    // Clients count them in this order, because those that mean the same have no other in common.
+    // Clients number the parts in this order, because equivalent schemas have no other order in common.
     parts.toSorted((a, b) => compareTexts(kindOf(a), kindOf(b))).forEach((part, index) =>
       visit(part, `${path}${keyword.toLowerCase()}.${index}.`, [], edit)
     );
@@ -45,7 +45,7 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
 
 const COMBINATIONS = ["anyOf", "allOf", "oneOf"];
 
-/** What a schema is first of all: the names are those by which clients sort. */
+/** The primary kind of a schema, using the names by which clients sort. */
 function kindOf(schema: unknown): string {
   if (!isFields(schema)) return "empty";
   if (schema["$ref"] !== undefined) return "reference";

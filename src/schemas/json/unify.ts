@@ -1,6 +1,6 @@
 /**
- * One form for all drafts. What checks data and what compares schemas see the words of draft 2020-12 alone, with values
- * that were checked, and references that lead to a definition of the same schema.
+ * Converts all drafts to one form. Validation and comparison see only the keywords of draft 2020-12, with validated
+ * values, and with references that lead to a definition in the same schema.
  */
 
 import { isFields, setField } from "../../core/text/exact_json.ts";
@@ -18,7 +18,7 @@ export type Subschema = boolean | Fields;
 /** The definitions that a schema consists of; the first one is the schema itself. */
 export type Definitions = readonly Subschema[];
 
-/** How many references may lead to each other. More of them are a circle. */
+/** The longest allowed chain of references. A longer chain is a cycle. */
 const MAX_HOPS = 100;
 
 /** Throws {@link SchemaError} for a schema that cannot check any data. */
@@ -80,7 +80,7 @@ class Unifier {
     return Object.keys(unified).length === 0 || unified;
   }
 
-  /** The number of the definition that a reference leads to, past all that only refer to the next one. */
+  /** The number of the definition that a reference leads to, skipping definitions that only refer to another one. */
   #refer(reference: unknown, from: Place, { path, isDynamic }: { path: string; isDynamic: boolean }): number {
     let [next, place] = [reference, from];
     for (let hops = 0; hops < MAX_HOPS; hops++) {
@@ -99,7 +99,7 @@ class Unifier {
     throw new SchemaError(`${path}/$ref: "${reference}" starts a chain of more than ${MAX_HOPS} references`);
   }
 
-  /** The value of a keyword, which `at` tells the place of. */
+  /** The value of a keyword; `at` gives its location. */
   #value(value: unknown, form: Form, at: { readonly place: Place; readonly path: string }): unknown {
     const { place, path } = at;
     switch (form) {
@@ -179,7 +179,7 @@ function applies(
     (keyword.group === undefined || groups === undefined || groups.includes(keyword.group));
 }
 
-/** The same schema in the words of draft 2020-12. */
+/** The same schema with the keywords of draft 2020-12. */
 function modernized(schema: Fields, draft: Draft): Fields {
   const known = Object.entries(schema).filter(([name]) => (KEYWORDS[name]?.since ?? draft) <= draft);
   const modern: Record<string, unknown> = Object.fromEntries(known);

@@ -7,7 +7,7 @@ import { GOOGLE_TYPES } from "./google_types.ts";
 
 const NAMES = "any api descriptor duration empty field_mask source_context struct timestamp type wrappers";
 
-/** By the names that imports have. */
+/** Keyed by import name. */
 export const builtInFiles: ReadonlyMap<string, DescFile> = new Map(
   NAMES.split(" ").map((name) => [
     `google/protobuf/${name}.proto`,
@@ -19,7 +19,7 @@ const DECIMAL = `syntax = "proto3";
 package confluent.type;
 message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }`;
 
-/** The texts of the same and of Confluent's .proto files. */
+/** The texts of these files and of Confluent's .proto files. */
 export const builtInTexts: ReadonlyMap<string, string> = new Map([
   ...Object.entries(GOOGLE_TYPES).map(([name, types]) =>
     [`google/type/${name}.proto`, `syntax = "proto3"; package google.type; ${types}`] as const
@@ -38,7 +38,7 @@ extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }
 extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }`,
   ],
   ["confluent/type/decimal.proto", DECIMAL],
-  // Where older clients have it.
+  // The path that older clients use.
   ["confluent/types/decimal.proto", `syntax = "proto3"; import public "confluent/type/decimal.proto";`],
   [
     "confluent/type/variant.proto",

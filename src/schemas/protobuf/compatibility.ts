@@ -51,7 +51,7 @@ export function incompatibilities(reader: DescFile, writer: DescFile): readonly 
 class Comparison {
   readonly #reader: DescFile;
   readonly #writer: DescFile;
-  /** Messages of other files that were compared, because they may refer to each other. */
+  /** Messages of other files that were already compared; tracked because they may refer to each other. */
   readonly #compared = new Map<DescMessage, DescMessage>();
   readonly found: Incompatibility[] = [];
 
@@ -101,7 +101,7 @@ class Comparison {
     const kept = byNumber(reader);
     for (const { name, fields } of writer.oneofs) {
       const removed = fields.filter(({ number }) => !kept.has(number));
-      // A oneof may go as a whole, as in Confluent's registry.
+      // A oneof may be removed as a whole, as in Confluent's registry.
       if (removed.length === fields.length && !reader.oneofs.some((one) => one.name === name)) continue;
       for (const field of removed) this.#add("ONEOF_FIELD_REMOVED", pathOf(path, field));
     }

@@ -1,6 +1,6 @@
 /**
- * The data of records: in front of a message the path to its type, as Confluent's serializers write it, then the message
- * itself. A path has the index of a type and of the types around it, outermost first; a single 0 means the first type.
+ * The data of records: the path to a message's type, as Confluent's serializers write it, then the message itself. A
+ * path has the index of a type and of the types around it, outermost first; a single 0 means the first type.
  */
 
 import { type DescFile, type DescMessage, fromJson, type Registry, toBinary } from "@bufbuild/protobuf";

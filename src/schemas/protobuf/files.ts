@@ -21,12 +21,12 @@ import { printFile } from "./text/print.ts";
 
 /** The name of a schema that is not imported. */
 const MAIN = "default";
-/** No text of a .proto file does without other characters. */
+/** The text of a .proto file always contains characters outside base64. */
 const BASE64 = /^[A-Za-z\d+/]{4}[A-Za-z\d+/\s]*(?:=+\s*)?$/;
 
 export interface LinkedFile {
   readonly canonical: string;
-  /** Its `proto` has whole names of types, and options both as they were written and as what they mean. */
+  /** Its `proto` has fully qualified type names, and options both as written and as interpreted. */
   readonly descriptor: DescFile;
   readonly flaw: string | null;
 }
@@ -41,7 +41,7 @@ class Files {
   readonly #files = new Map<string, DescFile>();
   /** Files whose imports are being looked up. */
   readonly #open: string[] = [];
-  /** Imports that are none of the references. Registries accept them when only options need them. */
+  /** Imports that are not among the references. Registries accept them when only options need them. */
   readonly #missing: string[] = [];
 
   constructor(references: ReadonlyMap<string, string>) {
@@ -108,7 +108,7 @@ function linked(file: FileDescriptorProto, imports: readonly DescFile[]): DescFi
   }
 }
 
-/** All types that a file and what it imports have, and the well-known ones. */
+/** All types of a file and its imports, plus the well-known types. */
 export function typesOf(file: DescFile): Registry {
   const files = new Set([...builtInFiles.values(), file]);
   // The set grows while it is walked over.

@@ -14,7 +14,7 @@ const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
 
 /**
  * Converts a result of `parseExact` in place. `type` is undefined for scalars and unknown fields. Throws
- * {@link SchemaError} for a value that would be stored as another one; `fromJson` finds all other errors.
+ * {@link SchemaError} for a value that would change when stored; `fromJson` finds all other errors.
  */
 export function preparedJson(value: unknown, type: DescMessage | undefined, types: Registry): JsonValue {
   const typeName = type?.typeName ?? "";
@@ -38,7 +38,7 @@ function preparedField(
   return hasMany ? withChildren(value, prepare, withDigits) : prepare(value);
 }
 
-/** An `Any` has the fields of its message, or in `value` a type of Google's that has a JSON form of its own. */
+/** An `Any` has the fields of its message. A Google type with its own JSON form is in `value` instead. */
 function preparedAny(any: Readonly<Record<string, unknown>>, types: Registry): JsonValue {
   const url = any["@type"];
   const type = typeof url === "string" ? types.getMessage(url.slice(url.lastIndexOf("/") + 1)) : undefined;

@@ -14,7 +14,7 @@ import type { DescFile } from "@bufbuild/protobuf";
 
 import { SchemaError } from "../schema.ts";
 
-/** Makes all names of types in a schema whole ones, with a dot in front. Throws {@link SchemaError}. */
+/** Makes all type names in a schema fully qualified, with a leading dot. Throws {@link SchemaError}. */
 export function resolveNames(file: FileDescriptorProto, imports: readonly DescFile[]): void {
   const names = new Names();
   for (const imported of visibleIn(imports)) names.addImport(imported);
@@ -92,7 +92,7 @@ class Names {
     }
   }
 
-  /** The whole name of a type that is called `name` in a scope: the innermost one that there is. */
+  /** The fully qualified name of the type called `name` in a scope: the innermost match. */
   #resolve(scope: string, name: string, wanted?: "message"): string {
     const candidates = name.startsWith(".") ? [name.slice(1)] : candidatesFor(scope, name);
     for (const candidate of candidates) {

@@ -57,7 +57,7 @@ function editElement(
   );
 }
 
-/** The fields of a message in the canonical layout, where those of inner messages are further to the right. */
+/** The fields of a message in the canonical layout, where the fields of nested messages are indented further. */
 function fieldsIn(message: string): string[] {
   const lines = message.slice(2, -1).replace(/\n$/, "").replace(/^ {2}/gm, "");
   return lines === "" ? [] : lines.split(/,\n(?=[^\s\]}])/);

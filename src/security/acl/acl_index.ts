@@ -10,7 +10,7 @@ export interface IndexedAcl extends Acl {
   readonly hosts: HostPattern;
 }
 
-/** Parsed ACLs, because most of them stay when some change. */
+/** A cache of parsed ACLs, because most ACLs stay the same when some change. */
 const read = new WeakMap<Acl, IndexedAcl>();
 
 function indexedOf(acl: Acl): IndexedAcl {

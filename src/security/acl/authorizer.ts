@@ -12,7 +12,7 @@ import { canonicalHost, matchesHost } from "./hosts.ts";
 import { AclOperation as Op, PatternType, PermissionType, WILDCARD } from "./names.ts";
 import type { Right } from "./rights.ts";
 
-/** The client to authorize. A connection is one. */
+/** The client to authorize, such as a connection. */
 export interface Client {
   readonly principal: Principal;
   readonly remote: { readonly host: string };

@@ -60,7 +60,7 @@ function matchesPattern(acl: Acl, { resourceType, resourceName, patternType }: A
     : acl.resourceName === WILDCARD;
 }
 
-/** The part of a filter that this program does not know; null when it knows everything. */
+/** The unknown part of a filter; null when this program knows all parts. */
 export function unknownInFilter(filter: AclFilter): string | null {
   const kinds = [
     ["resourceType", ResourceType],

@@ -40,7 +40,7 @@ export const operationsOf: Readonly<Record<number, readonly number[]>> = {
   [ResourceType.USER]: [Op.CREATE_TOKENS, Op.DESCRIBE_TOKENS],
 };
 
-/** There are fewer operations than this. */
+/** An upper bound for the number of operations. */
 const OPERATIONS = 16;
 
 /** The right to an operation on a type of resource. */

@@ -15,8 +15,8 @@ export interface StoreContent {
   readonly keys: readonly string[];
   readonly certificates: readonly string[];
   /**
-   * Those that Java trusts: the ones that were added as trusted, and that of a key, but not those of its issuers. Left out
-   * where that is said of none, which means all.
+   * The certificates that Java trusts: those added as trusted, and a key's own certificate, but not those of its
+   * issuers. Omitted when none is marked as trusted, which means that all are trusted.
    */
   readonly trusted?: readonly string[];
 }

@@ -39,7 +39,7 @@ export class NameRules {
 }
 
 function ruleOf(pattern: string, replacement: string, letters: string | undefined): Rule {
-  // Java has this flag in the pattern, JavaScript beside it.
+  // Java puts this flag inside the pattern; JavaScript takes it separately.
   const [, ignoresCase, plain = ""] = /^(\(\?i\))?(.*)$/s.exec(pattern)!;
   const flags = ignoresCase === undefined ? "" : "i";
   let whole: RegExp;
@@ -59,8 +59,8 @@ function ruleOf(pattern: string, replacement: string, letters: string | undefine
 }
 
 /**
- * Java's replacement syntax: `$1` is a group, with as many digits as there are groups for, and `\\` escapes the next
- * character.
+ * Java's replacement syntax: `$1` is a group, and further digits count as long as they name an existing group; `\\`
+ * escapes the next character.
  */
 function filled(replacement: string, found: readonly unknown[]): string {
   const groups = found.slice(0, found.findIndex((one) => typeof one === "number")) as (string | undefined)[];

@@ -15,7 +15,7 @@ export interface PemBlock {
 export function pemBlocks(text: string): PemBlock[] {
   const blocks = text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs);
   return [...blocks].map(([whole, label = "", body = ""]) => {
-    // Old encrypted keys begin with headers, which need their lines.
+    // Old encrypted keys begin with headers, whose line breaks must be kept.
     const hasHeaders = body.includes(":");
     return { label, text: hasHeaders ? `${whole}\n` : blockOf(label, body.replace(/\s+/g, "")) };
   });

@@ -10,8 +10,8 @@ const TRUSTED = "trustedKeyUsage";
 (forge.pki.oids as Record<string, string>)["2.16.840.1.113894.746875.1.1"] = TRUSTED;
 
 /**
- * Reads also a certificate that stands alone, as Windows exports it (.cer, DER). Throws {@link UsageError} when the
- * password is wrong or `bytes` are neither.
+ * Also reads a single certificate, as Windows exports it (.cer, DER). Throws {@link UsageError} when the password is
+ * wrong or `bytes` are neither a store nor a certificate.
  */
 export function readPkcs12(bytes: Uint8Array, password: string | null): StoreContent {
   const structure = structureOf(bytes);
@@ -46,7 +46,7 @@ function structureOf(bytes: Uint8Array): forge.asn1.Asn1 {
   }
 }
 
-/** Whether it begins with what is signed; a store begins with its version. */
+/** A certificate begins with its signed content; a store begins with its version. */
 function isCertificate({ value }: forge.asn1.Asn1): boolean {
   return Array.isArray(value) && value.length === 3 && value[0]!.type === forge.asn1.Type.SEQUENCE;
 }

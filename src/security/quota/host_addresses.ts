@@ -25,7 +25,7 @@ export class HostAddresses {
     return host.toLowerCase() === "localhost" ? "127.0.0.1" : this.#found.get(host);
   }
 
-  /** Resolves the hosts without a known address. Returns those that have none. */
+  /** Resolves the hosts without a known address. Returns the hosts that could not be resolved. */
   async find(hosts: readonly string[]): Promise<string[]> {
     const names = [...new Set(hosts)].filter((host) => this.of(host) === undefined && NAME.test(host));
     const find = async (name: string) => {

@@ -4,7 +4,7 @@ import { ClientLimits, type QuotaEntity } from "./limits.ts";
 import { type QuotaWindows, SampledRate } from "./sampled_rate.ts";
 import { TokenBucket } from "./token_bucket.ts";
 
-/** How many clients are measured at the same time, because clients choose their ids. */
+/** The maximum number of clients that are measured at the same time; limited because clients choose their ids. */
 const MAX_MEASURED = 10_000;
 
 /** The client that a quota applies to. */
@@ -66,7 +66,7 @@ export class RateMeters extends Meters<SampledRate> {
     return waitMs;
   }
 
-  /** The most usage at once whose throttle time does not exceed all windows. */
+  /** The largest single usage whose throttle time does not exceed the total length of the windows. */
   most(client: MeasuredClient): number {
     const found = this.find(client);
     if (found === null) return Infinity;

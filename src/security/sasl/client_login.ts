@@ -33,7 +33,7 @@ export interface ClientLogin {
   begin(server?: Address): ClientExchange;
   /**
    * Switches to another mechanism after the server has refused the requested one; false when there is none. Throws an
-   * `Error` when the remaining one must not be used with that server.
+   * `Error` when the remaining mechanism must not be used with that server.
    */
   choose?(refused: RefusedMechanism, address: Address): boolean;
 }
@@ -61,7 +61,7 @@ export function plainLogin(who: PasswordLogin): ClientLogin {
   };
 }
 
-/** More than any user of Kafka has: a server that asks for more only wastes processor time. */
+/** More iterations than any Kafka user has: a server that asks for more only wastes processor time. */
 const MAX_CLIENT_ITERATIONS = 100 * MAX_ITERATIONS;
 const NONCE_BYTES = 18;
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });

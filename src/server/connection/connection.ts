@@ -198,7 +198,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return apiKey === this.#awaitedKey && this.#shared.apis.get(apiKey)?.overlap === "same";
   }
 
-  /** Whether a request of a client that logs in may start. */
+  /** Whether a request may start for a client that is logging in. */
   #mayLogIn(): boolean {
     if (this.#granted !== null) return true;
     const turn = this.#shared.newcomers!.pass();

@@ -1,5 +1,5 @@
 /**
- * When a connection last did something, in monotonic milliseconds. Its parts share this object, to read the clock
+ * The times of a connection's last activity, in monotonic milliseconds. Its parts share this object, to read the clock
  * less often.
  */
 export interface ConnectionTimes {

@@ -14,7 +14,7 @@ const MAX_TURN_MS = 12;
 const CHECK_INTERVAL_MS = 3;
 /** The minimum number of connections served per turn, however long that takes. */
 const MIN_CONNECTIONS_PER_TURN = 8;
-/** After a long turn, the next turns serve its number of connections divided by this. */
+/** After a long turn, the next turns serve only that turn's number of connections divided by this value. */
 const TURN_FRACTION = 4;
 
 export class FairTurns {

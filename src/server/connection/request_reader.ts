@@ -36,7 +36,7 @@ export interface ReaderTools {
 /** The connection that handles the frames. */
 export interface FrameHandler {
   readonly closed: boolean;
-  /** Whether it accepts no more requests. */
+  /** Whether the connection accepts no more requests. */
   readonly isDraining: boolean;
   /** Its client's address, for the log. */
   readonly client: string;

@@ -76,7 +76,7 @@ export class ResponseQueue {
     this.#pending.push(pending);
   }
 
-  /** Sets the response of a request that was added without one, and writes what is ready. */
+  /** Sets the response of a request that was added without one, and writes the responses that are ready. */
   answer(pending: PendingResponse, body: unknown): void {
     if (body === NO_RESPONSE) {
       this.#pending.splice(this.#pending.indexOf(pending), 1);
@@ -169,7 +169,9 @@ export class ResponseQueue {
     await this.#writeRest(writer, 1, 0);
   }
 
-  /** Writes what the socket did not take at once, and then the responses that are ready by then. Never rejects. */
+  /**
+   * Writes the bytes that the socket did not take at once, then the responses that are ready by then. Never rejects.
+   */
   async #writeRest(writer: ByteWriter, count: number, done: number): Promise<void> {
     this.#writing = true;
     const unsent = this.#tools.unsent?.add(this.#unsentOf(writer));

@@ -7,7 +7,7 @@ import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rat
 
 /** The current values of `max.connection.creation.rate`; `Infinity` is no limit. */
 export interface AcceptLimits {
-  /** For all listeners together; `Infinity` for the one between brokers, which clients must not delay. */
+  /** For all listeners together; `Infinity` for the inter-broker listener, which clients must not delay. */
   readonly broker: number;
   readonly listener: number;
 }

@@ -16,7 +16,7 @@ const ORDINARY_SHARE = 0.25;
 /** How long a client may send nothing in the middle of a request while others wait, in milliseconds. */
 const STALL_TIMEOUT_MS = 3_000;
 const CHECK_INTERVAL_MS = 1_000;
-/** Small requests may overtake large ones: this many bytes count as arriving one millisecond later. */
+/** Small requests may overtake large ones: a request counts as one millisecond later per this many bytes. */
 const BYTES_PER_MS = 10 * 1024;
 
 /** The connection that a request comes over. */

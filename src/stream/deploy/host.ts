@@ -63,7 +63,7 @@ export class ProgramHost {
     void this.#follow();
   }
 
-  /** Stops all programs. Waits only briefly for a cluster that does not answer. */
+  /** Stops all programs. Waits only briefly for a cluster that does not respond. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#reading.close();

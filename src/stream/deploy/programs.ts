@@ -60,7 +60,7 @@ export function isProgramName(name: string): boolean {
   return NAME.test(name);
 }
 
-/** The state that the records of one name have made so far. */
+/** The state built so far from the records of one name. */
 interface Entry {
   program: Omit<Program, "isPaused" | "instances"> | null;
   isPaused: boolean;

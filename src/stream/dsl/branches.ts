@@ -22,7 +22,7 @@ export class Branches<K, V> {
     });
   }
 
-  /** The records that `predicate` accepts and no earlier branch has. */
+  /** The records that `predicate` accepts and no earlier branch has accepted. */
   branch<W extends V>(predicate: (value: V, key: K) => value is W): KStream<K, W>;
   branch(predicate: (value: V, key: K) => boolean): KStream<K, V>;
   branch(predicate: (value: V, key: K) => boolean): KStream<K, V> {

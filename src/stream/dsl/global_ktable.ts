@@ -1,10 +1,10 @@
-/** A table that every instance has whole, so that records of any partition find its rows. */
+/** A table of which every instance has a full copy, so that records of any partition find its rows. */
 
 import { parts, type TableParts } from "./parts.ts";
 
 export class GlobalKTable<K, V> {
   readonly [parts]: Pick<TableParts, "view" | "topics">;
-  /** Tells the compiler the types: nothing has this field. */
+  /** Only carries the types for the compiler: no object has this field. */
   declare readonly types?: readonly [K, V];
 
   constructor(made: Pick<TableParts, "view" | "topics">) {

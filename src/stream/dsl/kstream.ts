@@ -40,8 +40,8 @@ import { joinTable, tableOf } from "./joins/table_of.ts";
 /** How records are written to a repartition topic. */
 export interface GroupOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The topic is called `APPLICATION-NAME-repartition`. Unless it is set, the name consists of the topic that the
-   * stream begins with, the operator, and a number from the second of a kind on.
+   * The topic is called `APPLICATION-NAME-repartition`. The default name consists of the stream's first topic and the
+   * operator, plus a number for the second and later operators of the same kind.
    */
   readonly name?: string;
 }
@@ -54,7 +54,7 @@ export interface PartitionerOptions<K, V> {
 const ASYNC_OPTIONS = ["concurrency", "timeout"];
 
 export interface RepartitionOptions<K, V> extends GroupOptions<K, V>, PartitionerOptions<K, V> {
-  /** As many as its sources have when left out. */
+  /** Defaults to the number of partitions of the sources. */
   readonly partitions?: number;
 }
 
@@ -144,7 +144,7 @@ export class KStream<K, V> {
     return this.#then({ kind: "peek", code: look, make: peeking(look) }, "content");
   }
 
-  /** Calls `look` with each record. After a crash it is called again for the last ones. */
+  /** Calls `look` with each record. After a crash it is called again for the last records. */
   foreach(look: (value: V, key: K) => void): void {
     this.peek(look);
   }
@@ -163,7 +163,7 @@ export class KStream<K, V> {
       ...one,
       node: one.program.add([one.node, two.node], { kind: "merge", make: passing }),
       topics: [...one.topics, ...two.topics],
-      // A key that is written in two ways may be in two partitions.
+      // A key that is serialized in two ways may be in two partitions.
       isRekeyed: one.isRekeyed || two.isRekeyed || !hasSameKeys,
       hasSourceKey: hasSame && one.hasSourceKey && two.hasSourceKey,
       hasSourceValue: hasSame && one.hasSourceValue && two.hasSourceValue,
@@ -271,8 +271,8 @@ export class KStream<K, V> {
   }
 
   /**
-   * Runs custom code with its own stores and timers. Each store has a changelog. When the function for the records is a
-   * generator, the records that it yields are passed on, and give the result its types.
+   * Runs custom code with its own stores and timers. Each store has a changelog. When the record function is a
+   * generator, the records that it yields are passed on and determine the types of the result.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,

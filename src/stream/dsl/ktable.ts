@@ -215,7 +215,7 @@ export class KTable<K, V> {
     const usual = derivation.isFilter ? former : { ...former, valueSerde: serdeAfter(former.valueSerde) };
     const serdes = chosenSerdes(options, usual);
     const state = this.#state(kind, serdes, options);
-    // Skips removals of rows that the filter never passed, where previous values are at hand.
+    // Skips removals of rows that the filter never passed, if previous values are available.
     const isFilter = derivation.isFilter && former.hasVersions !== true;
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {

@@ -20,7 +20,9 @@ const types: Readonly<Record<string, string>> = {
   stores: "object",
 };
 
-/** Returns the options. Throws {@link UsageError} when they are no object, or have another name than those `known`. */
+/**
+ * Returns the options. Throws {@link UsageError} when they are not an object, or contain a name that is not in `known`.
+ */
 export function checked<T>(operator: string, options: T, known: readonly string[]): T {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
     const found = typeof options === "function" ? "a function" : JSON.stringify(options);

@@ -28,7 +28,7 @@ export interface StreamParts extends Parts {
   /** Whether keys and values are those of the source, so that its bytes can be written again. */
   readonly hasSourceKey: boolean;
   readonly hasSourceValue: boolean;
-  /** The merged streams. For windows, a record is late by the time of its own stream. */
+  /** The merged streams. For windows, the time of a record's own stream decides whether it is late. */
   readonly members?: readonly Node[];
 }
 
@@ -52,7 +52,7 @@ export interface TableParts extends Parts {
   view(): View;
 }
 
-/** The serdes for keys and values. One that is left out stays as it was. */
+/** The serdes for keys and values. An omitted serde stays unchanged. */
 export interface SerdeOptions<K, V> {
   readonly key?: SerdeOf<K>;
   readonly value?: SerdeOf<V>;
@@ -60,9 +60,9 @@ export interface SerdeOptions<K, V> {
 
 export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The name of the store; its changelog is the topic `APPLICATION-NAME-changelog`. Unless it is set, the name consists
-   * of the first topic of the stream, the operator, and a number from the second of a kind on. An operator that is
-   * inserted before others of its kind renames their stores, and they lose their state.
+   * The name of the store; its changelog is the topic `APPLICATION-NAME-changelog`. The default name consists of the
+   * stream's first topic and the operator, plus a number for the second and later operators of the same kind. Inserting
+   * an operator before others of its kind renames their stores, and they lose their state.
    */
   readonly store?: string;
 }
@@ -84,7 +84,7 @@ export interface AnyOptions {
   readonly store?: string;
 }
 
-/** The serdes that options name, and the usual ones for the rest. */
+/** The serdes that the options name, and the defaults for the rest. */
 export function chosenSerdes({ key, value }: Pick<AnyOptions, "key" | "value">, usual: Serdes): Serdes {
   return {
     keySerde: key === undefined ? usual.keySerde : serdeOf(key as AnySerde | SerdeName),

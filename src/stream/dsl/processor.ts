@@ -1,4 +1,4 @@
-/** Custom code with its own stores and timers, for what no operator does. */
+/** Custom code with its own stores and timers, for tasks that no operator covers. */
 
 import type { Program } from "../graph/program.ts";
 import { innerOf, jsonSerde, textSerde } from "../serdes/serde.ts";
@@ -51,13 +51,13 @@ export interface WindowStateStore<K, V> {
   delete(key: K, timeMs: number): void;
   /** The rows of a key from one time to another, both included, the oldest first. */
   fetch(key: K, fromMs: number, toMs: number): Iterable<[timeMs: number, value: V]>;
-  /** The same for all keys. */
+  /** The rows of all keys from one time to another, both included. */
   fetchAll(fromMs: number, toMs: number): Iterable<[key: K, timeMs: number, value: V]>;
 }
 
 /** A store that a processor declares. */
 export interface StoreOf<K, V> extends HistoryOptions<K, V> {
-  /** Tells the compiler the types: nothing has this field. */
+  /** Only carries the types for the compiler: no object has this field. */
   readonly types?: readonly [K, V];
 }
 

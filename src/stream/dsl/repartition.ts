@@ -9,7 +9,7 @@ import type { StreamParts } from "./parts.ts";
 export interface RepartitionOptions {
   /** The name that the program has chosen. */
   readonly name?: string | undefined;
-  /** The end of the name otherwise, after the name of the stream. */
+  /** Without a chosen name: the suffix that follows the name of the stream. */
   readonly purpose: string;
   readonly partitions?: number;
   readonly partitioner?: Partitioner | undefined;

@@ -71,7 +71,7 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
 
 /**
  * The records of a topic, from its beginning when the program is new. Keys are text and values JSON unless `options`
- * say otherwise. One that cannot be parsed ends the program, or goes to the dead-letter topic.
+ * say otherwise. A record that cannot be parsed ends the program, or goes to the dead-letter topic.
  */
 export function stream<Value extends SerdeName, Key extends SerdeName = "text">(
   topics: Topics,
@@ -120,8 +120,8 @@ export function table(topic: string, options: SourceOptions = {}): KTable<unknow
 }
 
 /**
- * A topic as a table that every instance has whole, for joins with records of any partition. It is read from
- * its beginning before the program starts, and then followed, not in step with the streams.
+ * A topic as a table of which every instance has a full copy, for joins with records of any partition. It is read from
+ * its beginning before the program starts, and then followed independently of the streams.
  */
 export function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,

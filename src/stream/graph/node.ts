@@ -20,7 +20,7 @@ export interface Change<V> {
   readonly isLate?: true;
 }
 
-/** Compiles an operator. `next` calls all following steps, `each` has them one by one. */
+/** Compiles an operator. `next` calls all following steps; `each` holds them separately. */
 export type MakeStep = (task: TaskParts, next: Step, each: readonly Step[]) => Step;
 
 /** A topic that a program names, or an internal one. */
@@ -39,7 +39,7 @@ export interface Node {
   /** The next operators, which get each record in the order of their declaration. */
   readonly children: Node[];
   readonly make: MakeStep;
-  /** The program's function. Its text tells the operator from others of its kind. */
+  /** The program's function. Its source text distinguishes the operator from others of its kind. */
   readonly code?: object | undefined;
   /** Set where the program's code may use stream time. */
   readonly hasTimers?: true;

@@ -5,18 +5,18 @@ import type { Node, TopicName } from "./node.ts";
 import type { ProgramSchemas } from "../serdes/schemas.ts";
 import type { GlobalTable } from "./topology.ts";
 
-/** Collects the operators that `stream`, `table` and what follows them declare. */
+/** Collects the operators that `stream`, `table` and their chained methods declare. */
 export class Program {
   readonly nodes: Node[] = [];
   /** Topics that are joined, so that they need the same number of partitions. */
   readonly copartitioned: (readonly TopicName[])[] = [];
   readonly globals: GlobalTable[] = [];
   readonly schemas: ProgramSchemas = { registry: null };
-  /** The names that the program has not chosen, each with the name that it has without a number. */
+  /** The generated names, each with its base name without the number. */
   readonly families: (readonly [name: string, family: string])[] = [];
   readonly #counts = new Map<string, number>();
 
-  /** Adds an operator behind `parents`. */
+  /** Adds an operator after `parents`. */
   add(
     parents: readonly Node[],
     node: Omit<Node, "children" | "stores"> & Partial<Pick<Node, "stores">>,
@@ -28,9 +28,9 @@ export class Program {
   }
 
   /**
-   * The name of a store or a repartition topic: the one that the program has chosen, or `usual` with a number from the
-   * second one on. Chosen names count, too, because choosing one must not rename the other stores: they would lose
-   * their state.
+   * The name of a store or a repartition topic: the name that the program has chosen, or `usual`, numbered from its
+   * second use on. Chosen names count as uses too, because choosing a name must not rename the other stores: they would
+   * lose their state.
    */
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;

@@ -12,9 +12,12 @@ export interface KnownStore {
   /** Its changelog. */
   readonly topic: string;
   readonly layout: string;
-  /** A hash of the topics and the functions that its records pass: it tells operators of one kind apart. */
+  /**
+   * A hash of the topics and functions that the store's records pass through; it distinguishes operators of the same
+   * kind.
+   */
   readonly origin: string;
-  /** The topics that its records come from, sorted. Missing in what earlier releases remembered. */
+  /** The topics that the store's records come from, sorted. Missing in the records of earlier releases. */
   readonly sources?: readonly string[];
   /** Its name without the number, where the name depends on the order of the operators; otherwise null. */
   readonly family: string | null;
@@ -68,7 +71,7 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
 export interface StoreChanges {
   /** State would be lost or misread. */
   readonly conflicts: readonly string[];
-  /** Stores that begin or end, or whose sources change in part. */
+  /** Stores that are added or removed, or whose sources partly change. */
   readonly notes: readonly string[];
 }
 
@@ -107,7 +110,7 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
       ? `store "${store.name}" may now belong to a different operator, which would inherit its state`
       : [];
   });
-  // One store that ends beside one that begins is most likely the same with another name.
+  // If one store is removed and another is added, it is most likely the same store, renamed.
   const isRenamed = added.length > 0 && removed.some(({ isFilled }) => !isFilled);
   return isRenamed
     ? { conflicts: [...conflicts, ...end, ...begin], notes: mixed }

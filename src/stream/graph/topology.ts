@@ -1,4 +1,4 @@
-/** The topology of a program, for its host. All of it is plain data but `nodes` and `spec`. */
+/** The topology of a program, for its host. Everything except `nodes` and `spec` is plain data. */
 
 import type { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
@@ -13,11 +13,11 @@ export interface Topology {
   readonly subtopologies: readonly Subtopology[];
   /** Tables of which every instance has all partitions: read from the start before the first task starts. */
   readonly globalTables: readonly GlobalTable[];
-  /** Takes the registry, before the first task starts. */
+  /** The host sets the registry here, before the first task starts. */
   readonly schemas: ProgramSchemas;
-  /** Takes how the application writes keys, before the first task starts. */
+  /** The host sets here how the application writes keys, before the first task starts. */
   readonly keyForm: KeyForm;
-  /** The names that the program has not chosen, each with the name that it has without a number. */
+  /** The generated names, each with its base name without the number. */
   readonly families: readonly (readonly [name: string, family: string])[];
 }
 
@@ -45,7 +45,7 @@ export interface Subtopology {
 export interface RepartitionTopic {
   /** `APPLICATION-NAME-repartition` */
   readonly topic: string;
-  /** Null: as many as the source with the most has in the subtopology that writes it. */
+  /** Null means the largest partition count among the sources of the subtopology that writes the topic. */
   readonly partitions: number | null;
   /** Set where the program chooses the partitions of the records. */
   readonly hasPartitioner?: true;
@@ -63,7 +63,7 @@ export interface Changelog {
   readonly topic: string;
   /** How long records of windows must stay at least (`cleanup.policy=compact,delete`); null: `compact`. */
   readonly retentionMs: number | null;
-  /** How long it must not be compacted (`min.compaction.lag.ms`), for a store that knows earlier values. */
+  /** How long records must stay uncompacted (`min.compaction.lag.ms`), for a store that keeps earlier values. */
   readonly historyMs?: number;
 }
 
@@ -75,7 +75,7 @@ export function topicsRead({ subtopologies, globalTables }: Topology): ReadonlyS
   ]);
 }
 
-/** Whether a pattern stands for a topic. It never does for those that the program writes, or for internal ones. */
+/** Whether a pattern matches a topic. Patterns never match internal topics or topics that the program writes. */
 export function matches({ subtopologies }: Topology, pattern: RegExp, topic: string): boolean {
   const isInternal = /^_|-(changelog|repartition|sluice-application|sluice-queries)$/.test(topic);
   return !isInternal && topic.search(pattern) >= 0 &&

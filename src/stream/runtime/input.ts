@@ -9,7 +9,7 @@ export class Input implements TopicPartition {
   readonly partition: number;
   /** The next record for the task, a view that changes with {@link advance}; null when there is none now. */
   head: FetchedRecord | null = null;
-  /** The next offset: the task has got all records below it. */
+  /** The next offset: the task has received all records below it. */
   offset: number;
   committed: number;
   /** The leader epoch of the last record that was fetched; -1 when not known. It is committed with the offset. */
@@ -31,7 +31,7 @@ export class Input implements TopicPartition {
     this.#endOffset = endOffset;
   }
 
-  /** Whether the broker has more records, and none is here. */
+  /** Whether the broker has more records, and none is buffered here. */
   get isBehind(): boolean {
     return this.head === null && this.offset < this.#endOffset;
   }
@@ -45,7 +45,7 @@ export class Input implements TopicPartition {
     if (this.head === null) this.#open();
   }
 
-  /** Moves on from {@link head}, which the task has got, to the next record. */
+  /** Moves on from {@link head}, which the task has received, to the next record. */
   advance(): void {
     this.offset = this.head!.offset + 1;
     const { value } = this.#records!.next();

@@ -25,7 +25,7 @@ import { Session, type StreamClusters } from "./session.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
-/** How often the same records may keep a session waiting until it fails. */
+/** How many times the same records may stall a session before the instance fails. */
 const MAX_STALLS = 3;
 /** How often to look for new topics that match a pattern and for files of tasks that have moved, in milliseconds. */
 const UPKEEP_INTERVAL_MS = 5_000;
@@ -86,7 +86,7 @@ export class StreamInstance {
           this.#countStall(error);
           this.#options.onState?.("recovering");
           logger.warn("resuming from the last commit after an error", { reason: messageOf(error) });
-          // Each session causes a rebalance, so the back-off only begins anew after a session that has lasted.
+          // Each session causes a rebalance, so the back-off is reset only after a long session.
           if (clock.monotonicMs() - startMs > BACKOFF.maxMs) attempt = 1;
         }
         await within(timers, backoffMs(attempt, BACKOFF, random), this.#stopped.promise);
@@ -99,7 +99,7 @@ export class StreamInstance {
     }
   }
 
-  /** Commits what is done and leaves the group, so that other instances take over at once. */
+  /** Commits the finished work and leaves the group, so that other instances take over at once. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#stopped.resolve();

@@ -4,10 +4,10 @@ import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { LateRecord } from "../task/task.ts";
 
-/** The least time between two warnings, in milliseconds. */
+/** The minimum time between two warnings, in milliseconds. */
 const INTERVAL_MS = 10_000;
 
-/** Why a record was left out, for people. */
+/** A human-readable reason why a record was dropped. */
 export function lateReason({ store, timeMs }: Pick<LateRecord, "store" | "timeMs">): string {
   const time = new Date(timeMs);
   return `too late for store "${store}", whose time is ${
@@ -38,7 +38,7 @@ export class LateRecords {
     this.tell();
   }
 
-  /** Warns of the records since the last warning, if that is due or `isLast`. */
+  /** Warns of the records since the last warning, if a warning is due or `isLast` is set. */
   tell({ isLast = false }: { readonly isLast?: boolean } = {}): void {
     if (this.count === this.#toldCount) return;
     const nowMs = this.#clock.monotonicMs();

@@ -11,15 +11,15 @@ export interface StreamOptions {
   /** Its `applicationId` is also the group that all instances are members of. */
   readonly topology: Topology;
   readonly guarantee: Guarantee;
-  /** `commit.interval.ms`: with exactly-once, results are visible after so long. */
+  /** `commit.interval.ms`: with exactly-once, results become visible after this time. */
   readonly commitIntervalMs: number;
   /** `errors.dead.letter.queue.topic.name`: the topic for records that fail; null ends the program instead. */
   readonly deadLetterTopic: string | null;
   /** The topic for records that come too late for a window, a join or a history; null drops them. */
   readonly lateTopic: string | null;
-  /** After so many milliseconds without a record, stream time follows the clock; null for never. */
+  /** After this many milliseconds without a record, stream time follows the clock; null for never. */
   readonly idleTimeoutMs: number | null;
-  /** Whether a program may start although its stores would lose their state or get another's. */
+  /** Whether a program may start although its stores would lose their state or get the state of another store. */
   readonly acceptsStateChanges: boolean;
   /** `auto.offset.reset`: where a new application begins to read. */
   readonly startAt: "start" | "end";
@@ -41,13 +41,13 @@ export interface StreamOptions {
   readonly cleanupDelayMs: number;
   /** `statestore.cache.max.bytes`: the memory for the caches of all stores on disk. */
   readonly cacheBytes: number;
-  /** The most memory for stores in memory, those of standby copies included, in bytes. */
+  /** The memory limit for in-memory stores, including those of standby copies, in bytes. */
   readonly stateBytes: number;
-  /** The name by which the instance answers queries of its stores; null when it answers none. */
+  /** The name under which the instance serves queries of its stores; null when it serves none. */
   readonly instanceName: string | null;
   /** `num.standby.replicas`: the number of standby copies of the stores of each task. */
   readonly standbyReplicas: number;
-  /** Called when the instance begins or ends to restore stores, and to recover from an error. */
+  /** Called when the instance starts or finishes restoring stores, or recovering from an error. */
   readonly onState?: (state: "restoring" | "running" | "recovering") => void;
   /** Called when tasks were gained or lost, with the names of all that run now, such as `0_3`. */
   readonly onTasks?: (tasks: readonly string[]) => void;

@@ -11,7 +11,7 @@ import type { TableFill } from "./state/table_fill.ts";
 
 /** How long a task waits for the next records of a source that it has not read to the end (`max.task.idle.ms`). */
 const MAX_WAIT_MS = 500;
-/** The most records between two checks of the clock; fewer after slow ones. */
+/** The maximum number of records between two checks of the clock; fewer after slow records. */
 const RECORDS_PER_LOOK = 64;
 
 export interface RunningTaskParts {
@@ -19,7 +19,7 @@ export interface RunningTaskParts {
   readonly local: LocalState;
   readonly fill: TableFill;
   readonly inputs: readonly Input[];
-  /** Whether its first offsets must be committed, because the next start would find others. */
+  /** Whether the initial offsets must be committed, because the next start would find different offsets. */
   readonly mustCommit?: boolean;
   readonly clock: Clock;
   /** A promise to await before the next record, or null. */
@@ -29,9 +29,9 @@ export interface RunningTaskParts {
 /** The longest wait for the program since the last commit. */
 export interface Stall {
   readonly ms: number;
-  /** The records that it was busy with, for people. */
+  /** A human-readable description of the records that the program was busy with. */
   readonly records: string;
-  /** The same for each try of them. */
+  /** Equal for each attempt to process these records. */
   readonly id: string;
 }
 
@@ -112,7 +112,7 @@ export class RunningTask {
     return false;
   }
 
-  /** Resolves when the records that it has got are processed, and all changes of its stores are sent. */
+  /** Resolves when the task has processed the records that it has received, and all changes of its stores are sent. */
   async flush(): Promise<void> {
     const startMs = this.task.work.isIdle ? null : this.#clock.monotonicMs();
     this.#fill.onFlush();
@@ -121,7 +121,7 @@ export class RunningTask {
     if (startMs !== null) this.#noteStall(this.#clock.monotonicMs() - startMs, null);
   }
 
-  /** The records that it has got since the last commit, for people; empty when there are none. */
+  /** A human-readable description of the records received since the last commit; empty when there are none. */
   get uncommitted(): string {
     const ranges = this.inputs.filter(({ offset, committed }) => offset > committed)
       .map(({ topic, partition, offset, committed }) =>
@@ -130,7 +130,7 @@ export class RunningTask {
     return ranges.join(" and ");
   }
 
-  /** `input` has the one record that took so long, where that is known. */
+  /** `input` has the slow record, when it is known. */
   #noteStall(ms: number, input: Input | null): void {
     if (ms <= (this.stall?.ms ?? 0)) return;
     const records = input === null
@@ -139,7 +139,7 @@ export class RunningTask {
     this.stall = { ms, records, id: `${this.name} ${this.inputs.map(({ committed }) => committed)}` };
   }
 
-  /** Whether it has processed records, or its time has gone on, since the last commit. */
+  /** Whether the task has processed records, or its time has advanced, since the last commit. */
   get hasAdvanced(): boolean {
     return this.inputs.some(({ offset, committed }) => offset !== committed) ||
       this.task.marks !== this.#committedMarks;

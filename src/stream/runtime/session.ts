@@ -40,7 +40,7 @@ const TURN_MS = 250;
 const TICK_MS = 100;
 /** A source with more unprocessed bytes is paused until its task has processed them. */
 const MAX_WAITING_BYTES = 524_288;
-/** The most bytes of a source in an answer. */
+/** The maximum bytes of one source in a response. */
 const FETCH_BYTES = 262_144;
 /**
  * With more fetched bytes, nothing is fetched until tasks have taken them. A low limit is better: records of paused
@@ -49,11 +49,11 @@ const FETCH_BYTES = 262_144;
  */
 const MAX_FETCHED_BYTES = 1_048_576;
 const CLOSE_TIMEOUT_MS = 2_000;
-/** How long the end of a session waits for asynchronous steps, in milliseconds. The next one repeats them. */
+/** How long the end of a session waits for asynchronous steps, in milliseconds. The next session repeats them. */
 const STEPS_TIMEOUT_MS = 2_500;
 /** How often to check for asynchronous steps that make no progress, in milliseconds. */
 const STUCK_INTERVAL_MS = 30_000;
-/** How often to ask how far the tasks before a repartition are, in milliseconds. */
+/** How often to query the progress of the tasks upstream of a repartition, in milliseconds. */
 const TIME_INTERVAL_MS = 200;
 /** The part of the transaction timeout that an asynchronous step may take: the commit needs the rest. */
 const STEP_SHARE = 0.75;
@@ -64,7 +64,7 @@ export interface StreamClusters {
   readonly writes: Cluster;
 }
 
-/** What an instance gives each of its sessions. */
+/** The parts that an instance gives each of its sessions. */
 export interface SessionParts {
   readonly limits: TopicLimits;
   readonly late: LateRecords;
@@ -277,7 +277,9 @@ export class Session {
     reader.follow().catch((error) => this.#fail(error));
   }
 
-  /** Skips a record, but does not write it to the dead-letter topic: each instance reads it at each start. */
+  /**
+   * Skips a record without writing it to the dead-letter topic, because each instance reads the record at each start.
+   */
   #onGlobalFailure(failure: RecordFailure): void {
     if (this.#options.deadLetterTopic === null) throw failure;
     this.#clusters.reads.options.logger.warn("a global table skipped a record", {
@@ -384,7 +386,7 @@ export class Session {
     });
   }
 
-  /** While the cluster does not answer, time stands still. */
+  /** While the cluster does not respond, time does not advance. */
   #followTime(): void {
     if (this.#isOver) return;
     const { timers, logger } = this.#clusters.writes.options;
@@ -398,8 +400,8 @@ export class Session {
   }
 
   /**
-   * Calls `read` while the stores have exactly what is committed. Resolves with null while the group rebalances or the
-   * session ends.
+   * Calls `read` while the stores hold exactly the committed state. Resolves with null while the group rebalances or
+   * the session ends.
    */
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null> {
     return this.#exclusive(async () => {

@@ -1,7 +1,7 @@
 /**
  * Distributes tasks where stores have standby copies (`num.standby.replicas`). As in Kafka Streams (KIP-441), a task
- * goes to an instance whose copy is up to date. One that is to move for the sake of balance stays where it runs until
- * its next instance has such a copy.
+ * goes to an instance whose copy is up to date. A task that should move for balance stays where it runs until its next
+ * instance has such a copy.
  */
 
 import {
@@ -20,7 +20,7 @@ import type { Topology } from "../graph/topology.ts";
 import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 import { partitionsOf, shapeOf, type TaskAssignorOptions, withTasks } from "./task_assignor.ts";
 
-/** The most records that a copy may lack for its task to start from it (`acceptable.recovery.lag`). */
+/** The maximum lag of a copy from which its task may start, in records (`acceptable.recovery.lag`). */
 export const ACCEPTABLE_LAG = 10_000;
 
 /** The lag of the copies of an instance in records, by task; null while it is unknown. */
@@ -135,7 +135,7 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   for (const { name, hasStores } of tasks) {
     const { former, next } = now.get(name)!;
     const isFree = former === NOBODY || former === next;
-    // The owner must give the task up first, and keeps a copy then. Until the next rebalance all copies stay.
+    // The owner must release the task first, and then keeps a copy. All copies stay until the next rebalance.
     if (isFree) placed[next]!.tasks.push(name);
     if (!hasStores) continue;
     const target = later.get(name)!.next;
@@ -156,7 +156,9 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   return placed;
 }
 
-/** The members that may run a task with stores: its owner and those with an up-to-date copy, or the best one. */
+/**
+ * The members that may run a task with stores: its owner and those with an up-to-date copy, or else the best member.
+ */
 function ranksWithState(name: string, { members, lags }: World): readonly number[] {
   const ranks = members.map((_, rank) => rank);
   const ready = ranks.filter((rank) =>

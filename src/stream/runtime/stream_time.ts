@@ -1,9 +1,10 @@
 /**
- * Moves the time of tasks that records alone do not move.
+ * Advances the time of tasks when records alone do not.
  *
- * Behind a repartition, time follows the slowest task before it that is not idle. Tasks commit their time with their
- * offsets, after their records are stored. So this reads first the committed times, then the ends of the repartition
- * topics: a task that has read that far has all records from before those times, whichever instance wrote them.
+ * After a repartition, time follows the slowest upstream task that is not idle. Tasks commit their time with their
+ * offsets, after their records are stored. So this reads the committed times first, then the end offsets of the
+ * repartition topics. A task that has read that far has all records from before those times, whichever instance wrote
+ * them.
  *
  * With an idle timeout, the time of a task whose topics are quiet follows the clock.
  */
@@ -18,9 +19,9 @@ import { internalTopics, type Subtopology, type Topology } from "../graph/topolo
 import type { RunningTask } from "./running_task.ts";
 import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
-/** A task that has read all its records counts as idle, and as being where the others were so long ago. */
+/** A task that has read all its records counts as idle, and gets the time that the other tasks had this long ago. */
 const IDLE_MS = 1_000;
-/** The most limits that wait for a task to read on. */
+/** The maximum number of limits that wait for a task to read further. */
 const MAX_WAITING = 1_000;
 
 interface StreamTimeParts {
@@ -32,7 +33,7 @@ interface StreamTimeParts {
 
 /** The last commit of a task. */
 interface Progress {
-  /** Whether its topics have records that it has not processed, repartition topics aside. */
+  /** Whether the task's topics have unprocessed records, not counting repartition topics. */
   readonly isBehind: boolean;
   readonly timeMs: number;
   /** The largest timestamp that it has read or written. */
@@ -50,11 +51,11 @@ function limitOf(tasks: readonly Progress[], idleMs: number): number {
 }
 
 interface Followed {
-  /** Each limit holds once the task has read up to the ends, by topic. */
+  /** Each limit applies once the task has read up to the end offsets, which are listed by topic. */
   readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
-  /** Since when neither the task nor one before it has had a record; null while one has. */
+  /** Since when neither the task nor any upstream task has had a record; null while one of them has. */
   quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
-  /** Where the clock has moved its time. */
+  /** The time to which the clock has advanced the task. */
   clockMs: number;
 }
 
@@ -63,7 +64,7 @@ export class StreamTime {
   readonly #held: ReadonlySet<Subtopology>;
   readonly #internal: ReadonlySet<string>;
   readonly #followed = new WeakMap<RunningTask, Followed>();
-  /** The latest timestamps of the tasks before each subtopology at the last looks, the oldest first. */
+  /** The latest timestamps of the tasks upstream of each subtopology at the last checks, oldest first. */
   readonly #latest = new Map<Subtopology, { readonly atMs: number; readonly ms: number }[]>();
 
   constructor(parts: StreamTimeParts) {
@@ -78,7 +79,7 @@ export class StreamTime {
     return this.#held.size > 0 || (idleTimeoutMs !== null && topology.subtopologies.some(usesTime));
   }
 
-  /** Asks the cluster how far tasks are. It changes no task, so it may run at any time. */
+  /** Queries the cluster for the progress of tasks. It changes no task, so it may run at any time. */
   async look(tasks: readonly RunningTask[]): Promise<void> {
     const { cluster, idleTimeoutMs, topology } = this.#parts;
     for (const [subtopology, own] of Map.groupBy(tasks, (one) => one.subtopology)) {
@@ -100,7 +101,7 @@ export class StreamTime {
     }
   }
 
-  /** Moves the time of a task as far as the last looks allow. */
+  /** Advances the time of a task as far as the last checks allow. */
   apply(running: RunningTask): void {
     const followed = this.#followed.get(running);
     if (followed === undefined) return;
@@ -138,7 +139,7 @@ export class StreamTime {
     const timeMs = running.task.streamTimeMs;
     const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
-    // Tasks before it may be at work on a backlog that has no record for this partition.
+    // Upstream tasks may be processing a backlog that has no record for this partition.
     const stamp = before.map(({ latestMs }) => latestMs).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };
@@ -179,7 +180,7 @@ export class StreamTime {
     const ends = await findOffsets(cluster, read, { timestamp: LATEST, isolation: "read_committed" });
     const endOf = new Map(read.map((place, index) => [place, ends[index]!]));
     const unread = read.filter((place) => offsetOf(place) < endOf.get(place)!);
-    // Retention may have deleted all that was not read.
+    // Retention may have deleted all unread records.
     const starts = await findOffsets(cluster, unread, { timestamp: EARLIEST });
     const behind = new Set(unread.filter((place, index) => starts[index]! < endOf.get(place)!));
     return [...Map.groupBy(places, ({ partition }) => partition).values()].map((ofTask) => {

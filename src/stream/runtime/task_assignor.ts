@@ -15,9 +15,10 @@ import { describeTopology } from "../graph/description.ts";
 import type { Subtopology, Topology } from "../graph/topology.ts";
 import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 
-/** A hash of the tasks and stores. Instances with another one cannot use the same application id. */
+/** A hash of the tasks and stores. Instances with a different hash cannot use the same application id. */
 export function shapeOf({ subtopologies }: Topology): string {
-  // Earlier releases hash the same, with the topic of a table as its changelog, so instances can be upgraded one by one.
+  // Earlier releases compute the same hash, with the topic of a table as its changelog, so instances can be upgraded
+  // one by one.
   const shape = subtopologies.map(({ sources, patterns, stores }) => [
     patterns.length === 0 ? sources : patterns.map(String),
     stores.map(({ spec: { source }, changelog: { topic, ...rest } }) => ({

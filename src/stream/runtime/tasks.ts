@@ -130,7 +130,7 @@ export class Tasks {
     return this.ready().filter(({ task }) => task.work.isStuck()).map(({ name }) => name);
   }
 
-  /** The longest wait for the program that has not been committed. */
+  /** The longest wait for the program since the last commit. */
   get stall(): Stall | null {
     return this.ready().flatMap(({ stall }) => stall ?? []).sort((one, other) => other.ms - one.ms)[0] ??
       null;
@@ -141,7 +141,7 @@ export class Tasks {
     for (const { task } of this.#byPlace.values()) task.interrupt();
   }
 
-  /** Closes all tasks at the end of a session, also those that are still restored. */
+  /** Closes all tasks at the end of a session, including those that are still being restored. */
   close(): void {
     this.#drop([...this.#byPlace.values()]);
   }
@@ -172,7 +172,7 @@ export class Tasks {
     this.#parts.options.onState?.(this.#restoring.size > 0 ? "restoring" : "running");
   }
 
-  /** Looks up end offsets only for a task with several sources, which waits for the one that is behind. */
+  /** Looks up end offsets only for a task with several sources, which waits for a source that is behind. */
   async #inputsOf(places: readonly TopicPartition[]): Promise<Input[]> {
     const { clusters, consumer } = this.#parts;
     const query = { timestamp: LATEST, isolation: "read_committed" } as const;
@@ -268,7 +268,9 @@ export class Tasks {
   }
 }
 
-/** The error for a task whose partitions change while it runs: the next session starts it with all that it has then. */
+/**
+ * The error for a task whose partitions change while it runs: the next session starts the task with all its partitions.
+ */
 function changedTask(name: string, reason: string): BrokerError {
   return new BrokerError(`task ${name}`, ErrorCode.REBALANCE_IN_PROGRESS, reason);
 }

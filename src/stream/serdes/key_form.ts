@@ -5,20 +5,20 @@ import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 /** How many sets of property names are compared. */
 const MAX_SHAPES = 1_000;
 
-/** A key as it comes back from JSON. */
+/** A key after a round trip through JSON. */
 export function asJson(key: unknown): unknown {
   return isJson(key) ? key : JSON.parse(jsonOf(key));
 }
 
 export class KeyForm {
   /**
-   * Whether properties are sorted. Applications that began without that go on without it: their rows are in the
-   * partitions of the keys as the program wrote them.
+   * Whether properties are sorted. Applications that began without sorting continue without it: their rows are
+   * partitioned by the keys as the program wrote them.
    */
   isSorted = true;
-  /** Called once, with a key whose properties came in two orders although they are not sorted. */
+  /** Called once, when sorting is off and the properties of a key have appeared in two different orders. */
   onTwoOrders: (key: string) => void = () => {};
-  /** The order of the names that was seen first, by the sorted names; null after a second order. */
+  /** The first order seen of each set of names, keyed by the sorted names; null once a second order has appeared. */
   #orders: Map<string, string> | null = new Map();
 
   of(key: unknown): unknown {
@@ -26,7 +26,7 @@ export class KeyForm {
     return this.isSorted ? sortedKey(key) : key;
   }
 
-  /** The same for a key that is written as JSON. */
+  /** The form of a key that is written as JSON. */
   ofJson(key: unknown): unknown {
     if (this.isSorted || typeof key !== "object" || key === null) return this.of(key);
     this.#compare(key);

@@ -15,7 +15,7 @@ import { TaskError } from "../task/task_error.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice } from "./serde.ts";
 import { exactValueOf, jsonOf } from "./values.ts";
 
-/** The registry does not answer now. The instance goes on from its last commit after a while. */
+/** The registry is not responding. After a while the instance continues from its last commit. */
 export class RegistryOutage extends TaskError {
   override readonly name = "RegistryOutage";
 }
@@ -40,12 +40,12 @@ interface Place {
   readonly topic: string | null;
 }
 
-/** A serde for the keys or values of a topic: the same one, unless it needs schemas. */
+/** A serde for the keys or values of a topic: `serde` itself, unless it needs schemas. */
 export function serdeAt(place: Place, serde: AnySerde): AnySerde {
   return serde.schema === undefined ? serde : schemaSerde(place, serde.schema);
 }
 
-/** A refusal of the registry, or a schema that cannot be used, would fail all records alike. */
+/** A rejection by the registry, or an unusable schema, would fail all records alike. */
 function blameRegistry(error: unknown): never {
   throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
 }
@@ -65,7 +65,7 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
     const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      // A record that names its topic may have named a wrong one.
+      // A record that names its own topic may have named a wrong topic.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',

@@ -1,4 +1,4 @@
-/** How keys and values become bytes and come back. */
+/** Serializes and deserializes keys and values. */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -20,7 +20,7 @@ export interface Serde<T> {
     headers: readonly Header[],
   ) => Promise<void> | null;
   readonly beforeWriting?: ((topic: string) => Promise<void> | null) | undefined;
-  /** The serde for stores and internal topics, if it is another one. */
+  /** The serde for stores and internal topics, if it differs from this one. */
   readonly inner?: Serde<T>;
   /** Set where a schema of the registry writes the keys or values of topics. */
   readonly schema?: SchemaChoice;
@@ -30,7 +30,7 @@ export interface Serde<T> {
 
 /** The schema that writes keys or values. Bytes that are read have the id of their schema. */
 export interface SchemaChoice {
-  /** Its newest version when the program starts; that of `TOPIC-value` or `TOPIC-key` unless it is set. */
+  /** The subject whose newest version at the program's start is used; `TOPIC-value` or `TOPIC-key` by default. */
   readonly subject?: string;
   /** The name of a Protobuf message that is not the first one of its schema. */
   readonly message?: string;
@@ -61,10 +61,10 @@ export type AnySerde = Serde<any>;
 type NameFor<T> = unknown extends T ? SerdeName
   : "json" | { [Name in SerdeName]: NonNullable<T> extends NamedTypes[Name] ? Name : never }[SerdeName];
 
-/** A serde of T, or the name of one. JSON can be any type: what the program says it is. */
+/** A serde of T, or the name of one. JSON can be any type that the program declares. */
 export type SerdeOf<T> = Serde<T> | Serde<NonNullable<T>> | NameFor<T>;
 
-/** How many characters of a value errors quote. */
+/** How many characters of a value an error message quotes. */
 const SHOWN_LENGTH = 40;
 
 function numberSerde(
@@ -88,7 +88,7 @@ function numberSerde(
   };
 }
 
-/** Types are not checked at run time: JSON may hold another type than the program names. */
+/** Types are not checked at run time: JSON may hold a different type than the program declares. */
 function wanted<T>(value: T, type: string, fits: boolean): T {
   if (fits) return value;
   const text = String(value);
@@ -97,7 +97,7 @@ function wanted<T>(value: T, type: string, fits: boolean): T {
   );
 }
 
-/** Also those of another realm, as in Jest. */
+/** Also detects bytes of another realm, as in Jest. */
 export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && typeOf(value) === "Uint8Array";
 
@@ -115,7 +115,7 @@ const bigintJsonSerde: Serde<unknown> = {
   inner: jsonSerde,
 };
 
-/** JSON for stores and internal topics, from which values of other types come back as they were, too. */
+/** JSON for stores and internal topics, extended so that values of non-JSON types also come back unchanged. */
 export const storedSerde: Serde<unknown> = {
   serialize: (value) =>
     (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value)),
@@ -221,7 +221,7 @@ export function isOfJson(serde: AnySerde): boolean {
   return serde.serialize === storedSerde.serialize;
 }
 
-/** A key in the form in which `serde` is to write it to a store or a repartition topic. */
+/** A key in the form in which `serde` should write it to a store or a repartition topic. */
 export function keyInForm(form: KeyForm, serde: AnySerde, key: unknown): unknown {
   if (typeof key !== "object") return key;
   return isOfJson(serde) ? form.ofJson(key) : form.of(key);

@@ -62,10 +62,10 @@ export function isTextInQuotes(bytes: Uint8Array): boolean {
 }
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-/** Shorter text is made faster without the decoder. */
+/** Shorter text is faster to decode without the decoder. */
 const DECODED_BYTES = 12;
 
-/** As `decodeUtf8`, which is made for names that repeat, for keys and values, which do not. */
+/** As `decodeUtf8`, but for keys and values, which do not repeat; `decodeUtf8` is made for names that do. */
 export function textOfBytes(bytes: Uint8Array): string {
   return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);
 }

@@ -13,7 +13,7 @@ import {
 } from "../../core/text/exact_json.ts";
 import { refusePromise } from "../promises.ts";
 
-/** Begins the text of a value with types. No JSON begins so. */
+/** The prefix of the text of a typed value. No JSON begins with it. */
 const TYPED = "~";
 const MAX_DEPTH = 1_000;
 
@@ -22,7 +22,7 @@ type Fields = Record<string, unknown>;
 /** The name of a built-in type, also for objects of another realm, as Jest makes them. */
 export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
 
-/** Whether an object is nothing but its fields: a literal, or of a class without methods. */
+/** Whether an object has only fields: a literal, or an instance of a class without methods. */
 function isFields(value: object): value is Fields {
   for (let of = Object.getPrototypeOf(value); of !== null && of !== Object.prototype;) {
     const parent = Object.getPrototypeOf(of);
@@ -32,7 +32,7 @@ function isFields(value: object): value is Fields {
   return true;
 }
 
-/** Whether JSON gives a value back as it is. A field that is undefined counts as a missing one. */
+/** Whether a value survives a round trip through JSON. An undefined field counts as missing. */
 export function isJson(value: unknown, depth = 0): boolean {
   if (typeof value === "string" || typeof value === "boolean" || value === null) return true;
   if (typeof value === "number") return Number.isFinite(value);
@@ -121,7 +121,7 @@ export function exactValueOf(text: string): unknown {
   return exact(parseExact(text));
 }
 
-/** Undefined for what JSON leaves out of objects. */
+/** Returns undefined for values that JSON omits from objects. */
 function nearestJson(value: unknown, depth: number): string | undefined {
   if (typeof value === "bigint") return String(value);
   if (typeof value === "number" && !Number.isFinite(value)) {

@@ -14,7 +14,7 @@ import { madeBefore, passMade, type TableState } from "./tables.ts";
 export type Adder = (aggregate: any, value: any, key: any) => unknown;
 
 export interface Aggregation {
-  /** Makes the first value of a key; null where the first record is it. */
+  /** Makes the initial value of a key; null when the first record is the initial value. */
   readonly initial: (() => unknown) | null;
   readonly add: Adder;
 }
@@ -25,7 +25,7 @@ export function firstOf<A>(initial: A | undefined): (() => A) | null {
   return typeof initial === "object" ? () => structuredClone(initial) : () => initial;
 }
 
-/** Refuses a value, which `reduce` takes, where `aggregate` wants a function. */
+/** Rejects a plain value: `reduce` takes one, but `aggregate` expects a function. */
 export function checkedInitializer<A>(initializer: () => A): () => A {
   if (typeof initializer === "function") return initializer;
   throw new UsageError("aggregate: expected a function that returns the initial value, such as () => 0");
@@ -86,13 +86,13 @@ export const aggregatingRows =
     });
   };
 
-/** Whether two keys are the same once they are written. */
+/** Whether two keys are equal once they are serialized. */
 export function isSameKey(one: unknown, other: unknown, serde: AnySerde): boolean {
   if (one === other) return true;
   return typeof one === "object" && isSameList(serde.serialize(one, ""), serde.serialize(other, ""));
 }
 
-/** Tells which row of another table each row of a table belongs to. */
+/** Maps each row of a table to the row of another table that it belongs to. */
 export const regrouping = (
   select: (value: unknown, key: unknown) => readonly [unknown, unknown],
   keySerde: AnySerde,

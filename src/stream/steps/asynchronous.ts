@@ -1,6 +1,6 @@
 /**
- * Steps that wait for something, such as a service. Several records wait at a time, and go on in the order in which
- * they came.
+ * Steps that wait for something, such as a service. Several records wait at a time, and continue in their order of
+ * arrival.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -11,7 +11,7 @@ import { type Header, ownedRecord, type SourceRecord } from "../records.ts";
 import { checkedPair } from "./pairs.ts";
 
 export interface AsyncOptions {
-  /** How many records may wait at a time: 16 unless said here. */
+  /** How many records may wait at a time; 16 by default. */
   readonly concurrency?: number;
   /** How long a call may take before its record fails; at most, and by default, 3/4 of the transaction timeout. */
   readonly timeout?: Duration;

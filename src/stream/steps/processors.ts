@@ -46,7 +46,7 @@ function windowStateStore(
   };
 }
 
-/** A store as a processor sees it: its changes have the time of the record on its way. */
+/** A store as a processor sees it: its changes have the timestamp of the current record. */
 function stateStore(rows: ReturnType<TableStore["open"]>, time: () => number): AnyStateStore {
   const common: VersionedStateStore<unknown, unknown> = {
     get: (key, asOfMs) => rows.get(key, asOfMs)?.value ?? null,
@@ -155,7 +155,7 @@ export const stepOfProcessor = (
   };
 };
 
-/** Opens the code that makes values of the changes of a table. */
+/** Opens the code that computes values from the changes of a table. */
 export const transforming = (
   transformer: ValueTransformer<unknown, unknown, unknown, never>,
   stores: DeclaredStores,

@@ -64,7 +64,7 @@ export const peeking = (look: Code<void>): MakeStep => (_, next) => (key, value,
   next(key, value, timestamp, headers);
 };
 
-/** Gives a record to the first branch that wants it; null wants all. */
+/** Sends a record to the first branch whose predicate accepts it; a null predicate accepts all. */
 export const splitting = (predicates: readonly (Code<boolean> | null)[]): MakeStep =>
 (_, _next, each) =>
 (

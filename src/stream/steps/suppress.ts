@@ -1,4 +1,4 @@
-/** Holds the changes of a table back, so that only the last one of each key goes on. */
+/** Holds back the changes of a table, so that only the last change of each key is passed on. */
 
 import type { View } from "../dsl/parts.ts";
 import { changeStep } from "../dsl/parts.ts";
@@ -15,7 +15,7 @@ export interface Suppressed {
   readonly ms: number;
   readonly maxRecords: number;
   readonly maxBytes: number;
-  /** Whether the oldest changes go on when there are more; the task ends otherwise. */
+  /** Whether the oldest changes are passed on when the limit is exceeded; otherwise the task fails. */
   readonly emitsEarly: boolean;
 }
 

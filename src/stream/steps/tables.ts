@@ -56,7 +56,7 @@ export const keepingVersions = (state: TableState): MakeStep => (task, next) => 
 const changeOf = (next: unknown, previous: unknown, isLate: boolean): Change<unknown> =>
   isLate ? { next, previous, isLate } : { next, previous };
 
-/** Makes another value of one, or null. */
+/** Derives a new value from a value, or returns null. */
 export type Derive = (value: unknown, key: unknown, timestamp: number, headers: readonly Header[]) => unknown;
 
 export interface Derivation {
@@ -79,7 +79,7 @@ export function passMade<T>(make: () => T | null, pass: (made: T | null) => void
   }
 }
 
-/** The row that the program derived before; null where it threw, as it does again. */
+/** The row that the program derived before; null if the program threw then, because it throws again now. */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
     return make();
@@ -96,7 +96,7 @@ export const ofRows = (derive: (value: unknown, key: unknown) => unknown): Deriv
   key,
 ) => value === null ? null : settled(derive(value, key), "mapValues");
 
-/** Makes another table of each change. */
+/** Derives the changes of another table from each change. */
 export const deriving = (state: TableState, { open, isFilter }: Derivation): MakeStep => (task, next) => {
   const rows = state.store && task.store(state.store);
   const derive = open(task);

@@ -11,7 +11,7 @@ import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../serdes/values.ts";
 import { whenReady } from "./when_ready.ts";
 
-/** Refuses a wrong name here, where the record is still known; the cluster would refuse it later. */
+/** Rejects an invalid name here, where the record is still known; the cluster would reject it later. */
 export function checkedTopic(name: string): string {
   const problem = typeof name === "string" ? topicNameProblem(name) : `invalid topic name ${name}`;
   if (problem !== null) throw new UsageError(problem);
@@ -74,9 +74,9 @@ export interface WritingOptions extends Serdes {
   /** Whether the key and the value are those of the source record: its bytes can be copied. */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
-  /** Names the partition of a record, which its key chooses otherwise. */
+  /** Returns the partition of a record; by default the key determines it. */
   readonly partitionOf?: (value: unknown) => number;
-  /** The same for a program, which gets the number of partitions. */
+  /** The program's partitioner, which also gets the number of partitions. */
   readonly partitioner?: Partitioner | undefined;
 }
 
@@ -96,11 +96,12 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  // They say how the bytes of the source are written.
+  // These headers describe how the bytes of the source are serialized.
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
-  // Later tasks must let their time go on that far, although a processor may have chosen a later one than its task's.
+  // Downstream tasks must advance their time this far, although a processor may have chosen a later timestamp than its
+  // task's time.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);

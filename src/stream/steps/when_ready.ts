@@ -12,8 +12,8 @@ interface Held {
 }
 
 /**
- * Calls `step` once `before` returns null for the record: nothing is missing any more. The host gives the task no other
- * record meanwhile, and records that the task already has wait in a queue.
+ * Calls `step` once `before` returns null for the record, which means that nothing is missing. Meanwhile the host gives
+ * the task no other record, and records that the task already has wait in a queue.
  */
 export function whenReady(
   task: TaskParts,

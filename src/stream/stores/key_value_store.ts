@@ -13,7 +13,7 @@ export interface KeyValueOptions {
   readonly source?: StoreSpec["source"];
 }
 
-/** How many scans are followed at a time: a program may leave one unfinished. */
+/** How many scans are tracked at a time: a program may leave a scan unfinished. */
 const MAX_SCANS = 8;
 
 export class KeyValueStore<K, V> implements Store {

@@ -4,7 +4,7 @@ import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import type { Change } from "../graph/node.ts";
 import type { AnySerde, Serde } from "../serdes/serde.ts";
 
-/** Each value behind its length, which is -1 for null. */
+/** Writes each value after its length, which is -1 for null. */
 export function listSerde<V>(serde: AnySerde): Serde<(V | null)[]> {
   return {
     serialize(values, topic) {

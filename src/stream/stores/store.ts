@@ -24,22 +24,24 @@ export interface StoreParts {
 export interface Store {
   /** Missing where rows have no key of the program. */
   readonly keys?: Pick<KeyCodec<unknown>, "isText" | "isJson">;
-  /** Takes a record of the changelog, the oldest first. */
+  /** Applies a record of the changelog; records come oldest first. */
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
 }
 
 /** A store that a program declares: each task of its subtopology has one of its own. */
 export interface StoreSpec<S extends Store = Store> {
   readonly name: string;
-  /** What its rows mean, such as "windows of 300000 ms": rows of another layout cannot be used. */
+  /** The meaning of the store's rows, such as "windows of 300000 ms". Rows with another layout are unusable. */
   readonly layout: string;
   /** Set where stream time decides which rows it has. */
   readonly isTimed?: true;
-  /** How long the changelog must keep a record at least; null for ever. */
+  /** The minimum time that the changelog must keep a record; null for ever. */
   readonly retentionMs: number | null;
   /** How long the changelog must keep earlier values of a key, too. */
   readonly historyMs?: number;
-  /** The topic of a table whose records are the rows, byte for byte: it has those that the changelog lacks. */
+  /**
+   * The topic of a table whose records are the rows, byte for byte. That topic has the rows that the changelog lacks.
+   */
   readonly source?: TopicName;
   open(parts: StoreParts): S;
 }

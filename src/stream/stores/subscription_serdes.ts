@@ -5,17 +5,17 @@ import type { AnySerde, Serde } from "../serdes/serde.ts";
 import { bytesOfId, idOfBytes } from "./rows/key_codec.ts";
 import type { Subscriber } from "./subscription_store.ts";
 
-/** Sent by the task of a row on the left to the task of the row on the right that it names. */
+/** Sent by the task of a left row to the task of the right row that it references. */
 export interface Subscription extends Subscriber {
-  /** That of the row on the left. */
+  /** The key of the left row. */
   readonly key: unknown;
-  /** Whether it names the other row from now on, or no longer. */
+  /** Whether the left row starts or stops referencing the right row. */
   readonly isMade: boolean;
-  /** Whether it needs an answer even when there is no other row: a result that it had must go. */
+  /** Whether a response is needed even when there is no right row, because an earlier join result must be removed. */
   readonly needsAnswer: boolean;
 }
 
-/** The value of the row that another one names; null when there is none. */
+/** The value of the referenced row; null when there is none. */
 export interface Answer extends Subscriber {
   readonly value: unknown;
 }

@@ -1,4 +1,7 @@
-/** Which rows of one table look up a row of another: what a foreign-key join keeps beside the other table. */
+/**
+ * The rows of one table that look up each row of another table. A foreign-key join keeps this store beside the other
+ * table.
+ */
 
 import type { AnySerde } from "../serdes/serde.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";
@@ -8,9 +11,9 @@ import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 /** A row that looks up another one. */
 export interface Subscriber {
-  /** That of the task which has the row. */
+  /** The partition of the task that has the row. */
   readonly partition: number;
-  /** The hash of its value when it asked; empty when it was removed. */
+  /** The hash of the row's value when it subscribed; empty when the row was removed. */
   readonly hash: string;
 }
 
@@ -58,7 +61,7 @@ export class SubscriptionStore implements Store {
   }
 }
 
-/** The bytes of an id, and behind them a number of 4 bytes. */
+/** The bytes of an id, followed by a 4-byte number. */
 function withNumber(id: string, number: number): Uint8Array {
   const bytes = bytesOfId(id, 4);
   new DataView(bytes.buffer, bytes.byteOffset).setInt32(id.length, number);

@@ -1,6 +1,6 @@
 /**
- * A store whose rows have a key and a time: windows by their start, sessions by their end, records that wait for a join
- * by their timestamp. Rows leave it as stream time goes on, exactly when Kafka Streams stops to see them.
+ * A store whose rows have a key and a time: windows by their start, sessions by their end, and records that wait for a
+ * join by their timestamp. Rows expire as stream time advances, exactly when Kafka Streams stops seeing them.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -27,19 +27,19 @@ export interface TimeStoreOptions {
   readonly retentionMs: number | null;
   /** How many bytes of a changelog's key hold {@link TimeRow.second}: 4 for windows and joins, 8 for sessions. */
   readonly secondBytes: 4 | 8;
-  /** The length of the windows, where all have the same. */
+  /** The length of the windows, if all have the same length. */
   readonly windowMs?: number;
 }
 
 export interface TimeRow<V> {
   readonly time: number;
-  /** The start of a session; tells records of the same time apart; 0 for windows. */
+  /** For a session, its start. For records with the same time, a number that distinguishes them. For windows, 0. */
   readonly second: number;
   readonly value: V;
   readonly timestamp: number;
 }
 
-/** What a row counts for in {@link TimeStore.usedBytes}, besides its key and value. */
+/** The overhead of a row in {@link TimeStore.usedBytes}, besides its key and value. */
 const ROW_BYTES = 400;
 /** The length of the time and the second number in an id. */
 const TIMES_LENGTH = 2 * NUMBER_LENGTH;
@@ -51,7 +51,7 @@ export class TimeStore<K, V> implements Store {
   readonly #parts: StoreParts;
   /** The rows by key, time and second. */
   readonly #rows: Rows;
-  /** An empty row for each, by time, second and key. */
+  /** An index with an empty row for each row, ordered by time, second and key. */
   readonly #times: Rows;
   /** `observedMs` is the largest time of a row so far. No row is before `firstMs`. */
   readonly #totals: { observedMs: number; firstMs: number; count: number; bytes: number };
@@ -86,7 +86,7 @@ export class TimeStore<K, V> implements Store {
     return [...this.scan(key, from, to)];
   }
 
-  /** As {@link fetch}, for callers that may not need all. */
+  /** As {@link fetch}, for callers that may not need all rows. */
   *scan(key: K, from: number, to: number): Generator<TimeRow<V>> {
     if (to < 0) return;
     const prefix = prefixOf(this.keys.idOf(key));
@@ -146,7 +146,7 @@ export class TimeStore<K, V> implements Store {
     if (keyBytes < 0) throw new UsageError(`a key of ${key.length} bytes has no window`);
     const view = new DataView(key.buffer, key.byteOffset + keyBytes);
     const time = Number(view.getBigInt64(0));
-    // Any later time would make all others too old.
+    // A later time would expire all other rows.
     if (time < 0 || time > Number.MAX_SAFE_INTEGER) {
       throw new UsageError(`invalid timestamp ${time} in a window key`);
     }
@@ -165,8 +165,8 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The first time whose rows are still held. Kafka Streams drops sessions many at a time: sessions that it has not
-   * dropped are passed on when they close, although no record can be added to them.
+   * The earliest time whose rows are still held. Kafka Streams drops sessions in bulk. Sessions that it has not dropped
+   * yet are passed on when they close, although no record can be added to them.
    */
   get #firstHeld(): number {
     const { retentionMs, secondBytes } = this.#options;
@@ -198,7 +198,7 @@ export class TimeStore<K, V> implements Store {
     if (isEmpty && isFromFirst) this.#findFirst();
   }
 
-  /** Most records find nothing to close or to remove: with this they need no scan. */
+  /** Most records find nothing to close or remove; knowing the first time saves them a scan. */
   #findFirst(): void {
     const [first] = this.#times.range(idOfNumber(this.#totals.firstMs), null);
     this.#totals.firstMs = first === undefined ? Number.MAX_SAFE_INTEGER : numberIn(first[0], 0);

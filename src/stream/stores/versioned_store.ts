@@ -1,6 +1,6 @@
 /**
- * A table that knows what its rows were before (KIP-889). A change may come late: it takes its place among the others
- * by its time, unless that is longer ago than the history reaches.
+ * A table that keeps the earlier values of its rows (KIP-889). A late change is inserted among the others by its
+ * timestamp, unless it is older than the history.
  */
 
 import { bytesOfHeld, type Held, type Timed, ValueCodec } from "./rows/cell.ts";
@@ -18,7 +18,7 @@ export interface VersionedOptions extends Omit<KeyValueOptions, "source"> {
 /** The result of a change: it may be too late for the last value of its key, or for the history. */
 export type Placed = "latest" | "late" | "expired";
 
-/** A value from its time on, until that of the next one; null while there was no row. */
+/** A value that is valid from its timestamp until that of the next version; null while there was no row. */
 interface Version {
   readonly id: string;
   readonly timestamp: number;
@@ -38,7 +38,9 @@ export class VersionedStore<K, V> implements Store {
   readonly #parts: StoreParts;
   /** By key and age. */
   readonly #versions: Rows;
-  /** An empty row for each version, by time and key: when it leaves the history, earlier ones can be removed. */
+  /**
+   * An empty row for each version, by time and key. When a version leaves the history, earlier versions can be removed.
+   */
   readonly #times: Rows;
   readonly #totals: { observedMs: number };
 
@@ -56,7 +58,7 @@ export class VersionedStore<K, V> implements Store {
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
     let [version] = this.#until(keyId, Infinity);
-    // The last value never gets too old.
+    // The last value never expires.
     if (version !== undefined && version.timestamp > asOfMs) {
       if (asOfMs < Math.max(0, this.#earliestMs)) return null;
       [version] = this.#until(keyId, asOfMs);

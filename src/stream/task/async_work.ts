@@ -40,7 +40,7 @@ export class AsyncWork {
     return isStuck;
   }
 
-  /** Makes all that wait here check their condition again. */
+  /** Makes all waiters check their condition again. */
   wake(): void {
     this.#wake.resolve();
     this.#wake = Promise.withResolvers();

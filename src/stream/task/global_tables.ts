@@ -30,8 +30,8 @@ export class GlobalTables {
   }
 
   /**
-   * Applies a record of a topic; each partition is read from its start. When it returns a promise, the next record must
-   * wait for that.
+   * Applies a record of a topic; each partition is read from its start. When this returns a promise, the next record
+   * must wait for the promise.
    */
   update(topic: string, record: SourceRecord): Promise<void> | undefined {
     const { key, value, timestamp } = record;

@@ -3,10 +3,12 @@
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Mark } from "./task_parts.ts";
 
-/** The most text that brokers store with an offset (`offset.metadata.max.bytes`). */
+/** The maximum length of the metadata that brokers store with an offset (`offset.metadata.max.bytes`). */
 const MAX_TEXT_LENGTH = 4_096;
 
-/** The key of marks in a changelog. No row has it, because it is not UTF-8, and the start of no window. */
+/**
+ * The key of marks in a changelog. No row has this key, because it is neither valid UTF-8 nor the start of a window.
+ */
 const KEY = new Uint8Array([0xff, ...encodeUtf8("sluice.marks")]);
 
 /** A mark of a store begins with the store's name and a dot. */
@@ -16,7 +18,7 @@ function textOf(marks: Iterable<readonly [string, Mark]>): string {
   return JSON.stringify(Object.fromEntries([...marks].map(([name, { ms }]) => [name, ms])));
 }
 
-/** Parses the text of {@link textOf}. Other clients may commit any text for the group: that has no marks. */
+/** Parses the text of {@link textOf}. Other clients may commit any text for the group: such text has no marks. */
 function marksIn(text: string): [name: string, ms: number][] {
   let found: unknown = null;
   try {
@@ -59,7 +61,7 @@ export class Marks {
       : textOf([...this.#marks].filter(([name]) => !this.#stores.has(storeOf(name))));
   }
 
-  /** Takes the {@link text} of the last commit. */
+  /** Loads the marks from the {@link text} of the last commit. */
   takeCommitted(text: string): void {
     for (const [name, ms] of marksIn(text)) {
       this.of(name).ms = ms;
@@ -83,12 +85,12 @@ export class Marks {
     return Object.fromEntries(this.#logged);
   }
 
-  /** Another task writes the marks from now on; this one takes them from the changelogs. */
+  /** Another task writes the marks from now on; this task reads them from the changelogs. */
   follow(): void {
     this.#committed.clear();
   }
 
-  /** Takes the marks that the changelog of a store has. */
+  /** Loads the marks from the changelog of a store. */
   takeLogged(store: string, text: string): void {
     this.#logged.set(store, text);
     for (const [name, ms] of marksIn(text)) if (!this.#committed.has(name)) this.of(name).ms = ms;

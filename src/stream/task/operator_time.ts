@@ -7,7 +7,7 @@ export class OperatorTime {
   /** The largest timestamp; the same as `#now` in a task without a limit. */
   readonly #seen: Mark;
   readonly #limit: Mark;
-  /** Called when the time has gone on without a record. */
+  /** Called when the time has advanced without a record. */
   onAdvance: () => void = () => {};
 
   constructor(now: Mark, held: { readonly seen: Mark; readonly limit: Mark } | null) {
@@ -21,14 +21,14 @@ export class OperatorTime {
     return this.#now.ms;
   }
 
-  /** Takes the timestamp of a record. */
+  /** Observes the timestamp of a record. */
   see(timestamp: number): void {
     if (timestamp <= this.#seen.ms) return;
     this.#seen.ms = timestamp;
     this.#now.ms = Math.max(this.#now.ms, Math.min(timestamp, this.#limit.ms));
   }
 
-  /** Goes on to a limit that was raised, and at least to `leastMs`. */
+  /** Advances to a limit that was raised, and at least to `leastMs`. */
   catchUp(leastMs: number): void {
     const ms = Math.max(leastMs, Math.min(this.#seen.ms, this.#limit.ms));
     if (ms <= this.#now.ms) return;

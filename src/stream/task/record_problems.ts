@@ -18,7 +18,7 @@ const LONG_DIGITS = 16;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+-]+/g;
 const [QUOTE, POINT] = [0x22, 0x2e];
 
-/** Returns the problem when `value` is not all that `bytes` had. */
+/** Returns the problem when `value` has lost part of the content of `bytes`. */
 type LossCheck = (bytes: Uint8Array, value: unknown) => string | null;
 
 /** Null for a serde that loses nothing. */

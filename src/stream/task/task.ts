@@ -23,8 +23,8 @@ import { Timers } from "./timers.ts";
 import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "../graph/topology.ts";
 
 /**
- * A record that did not parse, or for which the program threw. When a timer of the wall clock threw, the topic is
- * empty, the offset -1, and the timestamp the time.
+ * A record that did not parse, or for which the program threw. When a wall-clock timer threw, the topic is empty, the
+ * offset is -1, and the timestamp is the timer's time.
  */
 export interface Failure {
   readonly topic: string;
@@ -38,22 +38,22 @@ export interface TaskHost {
   send(topic: string, record: SinkRecord): void;
   /** Returns to skip the record, or throws to end the task. */
   failed(failure: Failure): void;
-  /** Takes a record that came after its window had closed, or after a join or a history had moved on. */
+  /** Receives a record that arrived after its window had closed, or after a join or a history had moved on. */
   late?(late: LateRecord): void;
-  /** Takes a record with a problem that does not fail it. */
+  /** Receives a record with a problem that does not fail the record. */
   warn?(problem: RecordProblem): void;
-  /** Throws when a topic would refuse a record, so that this is the failure of the record that it was made of. */
+  /** Throws when a topic would reject a record, so that the error counts as a failure of its source record. */
   check?(topic: string, record: SinkRecord): void;
   /** How long the host waits for an asynchronous step, in milliseconds. */
   readonly stepTimeoutMs?: number;
-  /** Calls `act` after a time of the real clock. */
+  /** Calls `act` after a delay on the real clock. */
   after?(delayMs: number, act: () => void): { cancel(): void };
 }
 
 export interface LateRecord {
   readonly topic: string;
   readonly record: SourceRecord;
-  /** The store of the operator that has left it out. */
+  /** The store of the operator that has dropped the record. */
   readonly store: string;
   /** The stream time of that operator. */
   readonly timeMs: number;
@@ -71,11 +71,11 @@ export interface TaskOptions {
   readonly partition: number;
   readonly host: TaskHost;
   readonly wallMs: number;
-  /** What {@link Task.marks} was at the last commit. */
+  /** The value of {@link Task.marks} at the last commit. */
   readonly marks?: string;
   /** Shared by all tasks of a process. */
   readonly memory?: StateMemory;
-  /** Its stores, where the host has made them; the task closes them. */
+  /** The task's stores, if the host has created them; the task closes them. */
   readonly state?: TaskState;
   readonly globals?: GlobalTables;
 }
@@ -135,15 +135,18 @@ export class Task implements TaskParts {
     return this.#time.ms;
   }
 
-  /** Makes the steps, once the stores are restored: processors may use them at once. The first record does it, too. */
+  /**
+   * Creates the steps. Call it once the stores are restored, because processors may use them at once. The first record
+   * also triggers it.
+   */
   start(): void {
     if (this.#steps.size > 0) return;
     for (const node of this.subtopology.nodes) if (node.source !== undefined) this.#stepOf(node);
   }
 
   /**
-   * Takes a record of a source. Returns a promise only when the queue of an asynchronous step is full: the next record
-   * must wait for it.
+   * Processes a record of a source. Returns a promise only when the queue of an asynchronous step is full: the next
+   * record must wait for the promise.
    */
   process(topic: string, record: SourceRecord): Promise<void> | undefined {
     this.#check();
@@ -170,7 +173,7 @@ export class Task implements TaskParts {
     this.#timers.wall.run(wallMs);
   }
 
-  /** Lets a time that is held go on, as far as records have come: no earlier ones are on their way. */
+  /** Lets a held time advance as far as records have arrived: no earlier records are in flight. */
   raiseTimeLimit(limitMs: number): void {
     if (limitMs <= this.#state.timeLimitMs) return;
     this.mark("limit").ms = limitMs;
@@ -194,7 +197,7 @@ export class Task implements TaskParts {
     }
   }
 
-  /** A timer has no record, and the bytes of the last one are not valid any more. */
+  /** A timer has no record, and the bytes of the last record are no longer valid. */
   #withoutRecord(): void {
     this.#check();
     this.start();
@@ -202,7 +205,7 @@ export class Task implements TaskParts {
     this.sourceTopic = "";
   }
 
-  /** Takes a record of the changelog of a store, the oldest first, before the first {@link process}. */
+  /** Applies a record of a store's changelog, oldest first, before the first {@link process}. */
   restore(store: string, record: Pick<SourceRecord, "key" | "value" | "timestamp">): void {
     this.#state.restore(store, record);
   }
@@ -290,7 +293,7 @@ export class Task implements TaskParts {
     const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
       one.includes(topic)
     );
-    // The producers of another topic decide which bytes a key has, and so its partition.
+    // For an external topic, its producers decide the bytes of a key, and so its partition.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;

@@ -18,7 +18,7 @@ export interface TaskParts {
   /** The largest timestamp of all records so far; -1 before the first. */
   readonly streamTimeMs: number;
   readonly wallMs: number;
-  /** The source record that is being processed, and its topic; without bytes while a timer of the wall clock acts. */
+  /** The source record that is being processed, and its topic; without bytes while a wall-clock timer runs. */
   readonly source: SourceRecord;
   readonly sourceTopic: string;
   /** The whole name of a topic. */
@@ -29,22 +29,27 @@ export interface TaskParts {
   mark(name: string): Mark;
   /** The stream time of an operator, which is kept in the mark with this name. */
   time(name: string): OperatorTime;
-  /** Takes the time of the record that a source has read. Throws when it is invalid. */
+  /** Observes the timestamp of the record that a source has read. Throws when the timestamp is invalid. */
   see(timestamp: number): void;
-  /** Reports that the operator with a store leaves the current record out, because its time is `timeMs` already. */
+  /**
+   * Reports that the operator with this store drops the current record, because the operator's time is already
+   * `timeMs`.
+   */
   late(store: string, timeMs: number): void;
   /** Reports a problem of record_problems.ts for the current record. */
   warn(problem: string): void;
-  /** Returns what gives a key the form in which it is written to a topic. */
+  /** Returns a function that converts a key to the form in which it is written to a topic. */
   keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown;
   /** Starts the timeout of an asynchronous step: `timeoutMs`, or the host's if that is shorter. */
   limitStep(timeoutMs: number | null, onTimeout: (timeoutMs: number) => void): { cancel(): void } | undefined;
-  /** Calls `act` with the time when it has gone on by `everyMs`; returns what ends that. */
+  /**
+   * Calls `act` with the time whenever the time has advanced by `everyMs`; returns a function that cancels the timer.
+   */
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   send(topic: string, record: SinkRecord): void;
   readonly work: AsyncWork;
   /** Continues with an earlier record; an error of `act` is the failure of that record. */
   resume(topic: string, record: SourceRecord, act: () => void): void;
-  /** The same step, but it never throws: failures go to the host, and the caller can pass on more records. */
+  /** Wraps a step so that it never throws: failures go to the host, and the caller can pass on more records. */
   guarded(step: Step): Step;
 }

@@ -23,11 +23,11 @@ export interface StateOptions {
   readonly keyForm?: KeyForm;
   /** Whether the time of the task follows the tasks that write its repartition topics. */
   readonly isTimeHeld?: boolean;
-  /** The most bytes of a key and a value that a changelog takes. */
+  /** The maximum size of a key and a value that a changelog accepts, in bytes. */
   readonly maxRowBytes?: (topic: string) => number;
 }
 
-/** What a database needs to have besides the rows. */
+/** The state that a database must hold besides the rows. */
 export interface StateSummary {
   readonly totals: Readonly<Record<string, object>>;
   readonly marks: Readonly<Record<string, string>>;
@@ -62,14 +62,14 @@ export class TaskState {
     return this.#stores.get(name);
   }
 
-  /** Keeps the rows in a database, and begins with those that it has. Called before the first change. */
+  /** Keeps the rows in a database, starting with the database's existing rows. Called before the first change. */
   attach(database: Database, summary: StateSummary | null): void {
     for (const [name, rows] of this.#rows) rows.attach(database.table(name));
     for (const [name, totals] of Object.entries(this.#totals)) Object.assign(totals, summary?.totals[name]);
     for (const [store, text] of Object.entries(summary?.marks ?? {})) this.marks.takeLogged(store, text);
   }
 
-  /** Takes a record of the changelog of a store, the oldest first. */
+  /** Applies a record of a store's changelog; records come oldest first. */
   restore(store: string, { key, value, timestamp }: Row): void {
     const found = this.#stores.get(store);
     if (found === undefined) throw new UsageError(`the task has no store "${store}"`);
@@ -85,9 +85,9 @@ export class TaskState {
     }
   }
 
-  /** Takes a record of the topic of a table that the task has processed, and that the changelog lacks. */
+  /** Applies a record of a table's topic that the task has processed, and that the changelog lacks. */
   takeOver(store: string, { key, value, timestamp }: Row): void {
-    // Records that a task refuses changed no row when they were processed.
+    // Records that a task rejects changed no row when they were processed.
     if (key === null || Number(timestamp) < 0) return;
     try {
       (this.#stores.get(store) as KeyValueStore<unknown, unknown>).takeOver(key, value, Number(timestamp));
@@ -104,7 +104,7 @@ export class TaskState {
     }
   }
 
-  /** Writes the changed rows to the database, and returns what it needs to have besides. */
+  /** Writes the changed rows to the database, and returns the other state that the database must hold. */
   save(): StateSummary {
     for (const rows of this.#rows.values()) rows.save();
     return { totals: this.#totals, marks: this.marks.logged };

@@ -8,10 +8,10 @@ interface Timer {
 
 export class Timers {
   readonly #timers = new Set<Timer>();
-  /** When the next one is due: the check for each record is cheap. */
+  /** When the next timer is due; this keeps the check for each record cheap. */
   nextMs = Infinity;
 
-  /** Calls `act` from `firstMs` on; returns what ends that. */
+  /** Calls `act` from `firstMs` on; returns a function that cancels the timer. */
   add(firstMs: number, everyMs: number, act: (nowMs: number) => void): () => void {
     const timer = { everyMs, act, nextMs: firstMs };
     this.#timers.add(timer);

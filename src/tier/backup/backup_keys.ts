@@ -1,4 +1,4 @@
-/** Where a store has what a cluster is rebuilt from besides its segments. No topic's folder has such a name. */
+/** The keys of the backups from which a cluster is rebuilt, besides its segments. No topic's folder has such a name. */
 
 export const BACKUP = "backup/";
 
@@ -20,17 +20,17 @@ export function schemasFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/schemas/`;
 }
 
-/** An object for each broker: where the partitions ended that it led. */
+/** One object for each broker, with the end offsets of the partitions that the broker led. */
 export function endsFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/ends/`;
 }
 
-/** The cluster that an object is of. */
+/** The cluster that an object belongs to. */
 export function clusterOfBackup(key: string): string {
   return key.slice(BACKUP.length).split("/", 1)[0]!;
 }
 
-/** Whether a key is that of a whole object: stores also list what was being stored when a process ended. */
+/** Whether a key names a complete object: stores also list uploads that were in progress when a process ended. */
 export function isWholeBackup(key: string): boolean {
   return /\/ends\/\d+$|\.checkpoint$/.test(key);
 }

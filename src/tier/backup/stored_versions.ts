@@ -1,7 +1,7 @@
 /**
- * A file of a cluster that is stored again whenever it has changed: `TERM_EPOCH-OFFSET.checkpoint` in a folder of its own.
- * Of the versions of a history, the one with the latest term, then epoch, then offset counts. So neither a deposed
- * writer nor the time that a restore has discarded harms anything.
+ * A file of a cluster that is stored again whenever it has changed: `TERM_EPOCH-OFFSET.checkpoint` in a folder of its
+ * own. Among the versions of a history, the one with the latest term, then epoch, then offset counts. So neither a
+ * deposed writer nor a period that a restore has discarded does any harm.
  */
 
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -16,7 +16,7 @@ export interface StoredVersionsParts {
   readonly rights: StoreRights;
 }
 
-/** The log position that a version reflects: the leader's epoch, and the offset behind the last record. */
+/** The log position that a version reflects: the leader's epoch, and the offset after the last record. */
 export interface Version {
   readonly epoch: number;
   readonly offset: number;
@@ -25,7 +25,7 @@ export interface Version {
 export class StoredVersions {
   readonly #parts: StoredVersionsParts;
   readonly #folder: BackupFolder;
-  /** The keys in the folder, also of versions that are not whole; null before they are listed. */
+  /** The keys in the folder, including those of incomplete versions; null before they are listed. */
   #keys: Set<string> | null = null;
 
   constructor(parts: StoredVersionsParts, folder: BackupFolder) {
@@ -33,7 +33,10 @@ export class StoredVersions {
     this.#folder = folder;
   }
 
-  /** Stores a version. The one before stays, because somebody may be reading it; older ones go. Throws StoreError. */
+  /**
+   * Stores a version and removes older ones. The previous version stays, because somebody may be reading it. Throws
+   * StoreError.
+   */
   async put(version: Version, bytes: Uint8Array): Promise<void> {
     const { store, rights } = this.#parts;
     await rights.confirm();
@@ -42,7 +45,7 @@ export class StoredVersions {
     try {
       await store.put(key, contentOf(bytes));
     } catch (error) {
-      // It may have been stored all the same.
+      // The object may have been stored despite the error.
       this.#keys = null;
       throw error;
     }
@@ -65,7 +68,7 @@ function compareVersions(a: string, b: string): number {
   return numberOfTerm(termOfKey(a)) - numberOfTerm(termOfKey(b)) || compareTexts(a, b);
 }
 
-/** The whole versions of a history, oldest first. Those of earlier releases have no term. */
+/** The complete versions of a history, oldest first. Versions from earlier releases have no term. */
 function versionsIn(keys: readonly string[], history: History): string[] {
   return keys.filter((key) => /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/.test(key) && history.owns(key))
     .sort(compareVersions);

@@ -1,4 +1,4 @@
-/** Finds the segments among listed objects: those that can be read, and those that lack something. */
+/** Finds the segments among listed objects: the readable ones and the incomplete ones. */
 
 import { DecodeError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -17,7 +17,7 @@ import type { SegmentEntry } from "./segment_manifest.ts";
 export interface ListedSegments {
   /** The segments whose batches are all there, by key. */
   readonly segments: ReadonlyMap<string, SegmentEntry>;
-  /** The listed objects of the segments that lack something, by key. */
+  /** The listed objects of the incomplete segments, by key. */
   readonly incomplete: Map<string, IncompleteSegment>;
 }
 
@@ -60,7 +60,7 @@ export async function readListedSegments(
       if (listed.has(key)) segments.set(key, segment);
       continue;
     }
-    // A store may list an object late, so it is asked for each one that the listing lacks.
+    // A store may list an object late, so each object that the listing lacks is requested directly.
     const has = async (part: SegmentPart) =>
       objects[part] !== undefined || await hasObject(store, key + part);
     const hasManifest = !read.faults.has(key + MANIFEST) && await has(MANIFEST);
@@ -80,7 +80,7 @@ export async function readListedSegments(
   return { segments, incomplete };
 }
 
-/** Asks the store for the last byte of a segment. Throws StoreError, also when the object is cut short. */
+/** Requests the last byte of a segment from the store. Throws StoreError, also when the object is truncated. */
 export async function hasAllBatches(
   store: ObjectStore,
   key: string,
@@ -97,7 +97,10 @@ export async function hasAllBatches(
   return sizeBytes === 0 || await hasObject(store, key + LOG, { position: sizeBytes - 1, byteLength: 1 });
 }
 
-/** Whether the listed object of a segment's batches is too short. Of an encoded one only an empty object is. */
+/**
+ * Whether the listed object of a segment's batches is too short. For an encoded segment, only an empty object is too
+ * short.
+ */
 export function isCutShort({ isEncoded, sizeBytes }: SegmentEntry, objects: SegmentObjects): boolean {
   return (objects[LOG]?.sizeBytes ?? 0) < (isEncoded ? Math.min(1, sizeBytes) : sizeBytes);
 }

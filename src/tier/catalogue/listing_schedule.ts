@@ -23,17 +23,17 @@ export class ListingSchedule {
     return this.#hasMissed;
   }
 
-  /** Whether the store has had the time to list all that former leaders have stored. */
+  /** Whether the store has had enough time to list all objects that former leaders have stored. */
   get hasWaited(): boolean {
     return this.#hasListedAgain;
   }
 
-  /** A read has missed an object, so all are listed next. */
+  /** A read has found an object missing, so the next listing is a full one. */
   onMissed(): void {
     this.#hasMissed = true;
   }
 
-  /** A request has failed. All are listed soon. */
+  /** A request has failed. A full listing follows soon. */
   onDoubt(): void {
     this.#hasDoubt = true;
   }
@@ -46,7 +46,7 @@ export class ListingSchedule {
 
   /**
    * A sweep finds the objects that other processes left behind, and those that are gone. The second listing follows
-   * soon, because the first may be incomplete. While records are missing, somebody may bring them back.
+   * soon, because the first may be incomplete. While records are missing, somebody may restore them.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
     const isWatching = !this.#hasListedAgain || this.#hasDoubt || hasGaps;

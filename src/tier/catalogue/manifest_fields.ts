@@ -1,4 +1,4 @@
-/** The JSON of a manifest, read with care: it may come from elsewhere. */
+/** The JSON of a manifest, validated as it is read, because it may come from elsewhere. */
 
 import { textOf } from "../../core/bytes/bytes.ts";
 import { DecodeError, messageOf } from "../../core/errors.ts";

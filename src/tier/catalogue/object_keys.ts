@@ -1,24 +1,24 @@
 /**
- * The names of a partition's objects, as Aiven's open-source plugin for Kafka lays them:
+ * The names of a partition's objects, as in Aiven's open-source plugin for Kafka:
  * `TOPIC-TOPICID/PARTITION/OFFSET-SEGMENTID` with the suffixes below.
  */
 
 import type { Uuid } from "../../core/ids.ts";
 import { offsetName, offsetOfName } from "../../log/files/file_names.ts";
 
-/** Of the batches: Kafka's segment as it is. */
+/** The suffix of the batches: Kafka's segment file, unchanged. */
 export const LOG = ".log";
-/** Of Kafka's index files, concatenated. */
+/** The suffix of Kafka's index files, concatenated. */
 export const INDEXES = ".indexes";
-/** Of the manifest. It is stored last, and removed first. */
+/** The suffix of the manifest, which is stored last and removed first. */
 export const MANIFEST = ".rsm-manifest";
 
-// That plugin has none of the following objects. Their names begin with a letter, so listings have them behind all
+// Aiven's plugin has none of the following objects. Their names begin with a letter, so listings have them after all
 // segments. Only start markers of earlier releases begin with their offset.
 
-/** Of a start marker: an empty object whose name says where the partition begins. */
+/** The suffix of a start marker: an empty object whose name says where the partition begins. */
 const START = ".log-start";
-/** Of a list of objects that a leader has discarded. */
+/** The suffix of a list of objects that a leader has discarded. */
 export const DISCARDS = ".discards";
 /** The name of the summary of a partition's manifests. */
 export const SUMMARY = "summary.json";
@@ -50,7 +50,7 @@ export function segmentKey(partition: TieredPartition, baseOffset: number, id: U
   return `${partitionPrefix(partition)}${offsetName(baseOffset)}-${id}`;
 }
 
-/** The offset that the key of a segment's object tells. */
+/** The base offset in the key of a segment's object. */
 export function baseOffsetOf(key: string): number {
   return parseInt(key.slice(key.lastIndexOf("/") + 1), 10);
 }

@@ -11,11 +11,11 @@ const PARALLEL_READS = 16;
 export interface Manifests {
   /** By their keys without suffix. */
   readonly segments: ReadonlyMap<string, TieredSegment>;
-  /** Why others cannot be used, by their keys. */
+  /** Why the other manifests are unusable, by key. */
   readonly faults: ReadonlyMap<string, string>;
 }
 
-/** Leaves out those that are removed meanwhile. Throws StoreError. */
+/** Skips manifests that were removed meanwhile. Throws StoreError. */
 export async function readManifests(
   store: ObjectStore,
   manifests: readonly StoredObject[],
@@ -27,7 +27,8 @@ export async function readManifests(
       if (sizeBytes > MAX_MANIFEST_BYTES) {
         throw new DecodeError(`it has ${sizeBytes} bytes, expected a small JSON document`);
       }
-      // Half of one would be a fault, and the records of its segment would count as deleted. Of a range all must come.
+      // Half a manifest would count as corrupt, and the records of its segment as deleted. A range read must return all
+      // its bytes.
       if (sizeBytes === 0) throw new DecodeError("it is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
       segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));

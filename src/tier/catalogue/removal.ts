@@ -35,7 +35,10 @@ export async function removeSegment(
   logger.info("removed a segment from remote storage", { key, reason });
 }
 
-/** Objects that no segment needs. They go when two listings, a sweep apart, have them: a copy may be in progress. */
+/**
+ * Objects that no segment needs. They are removed only when two listings, a sweep apart, have them, because a copy may
+ * be in progress.
+ */
 export class Orphans {
   readonly #parts: RemovalParts;
   /** Since when each is known, by the monotonic clock. */
@@ -47,7 +50,7 @@ export class Orphans {
     this.#parts = parts;
   }
 
-  /** Takes the orphans of a listing, with the reason for each. */
+  /** Records the orphans of a listing, with the reason for each. */
   onListed(reasons: ReadonlyMap<string, string>): void {
     const nowMs = this.#parts.clock.monotonicMs();
     const before = this.#sinceMs;
@@ -60,7 +63,7 @@ export class Orphans {
     }
   }
 
-  /** Removes those that are due and that `isNeeded` does not keep. Throws StoreError. */
+  /** Removes the orphans that are due, unless `isNeeded` keeps them. Throws StoreError. */
   async remove(isNeeded: (key: string) => boolean): Promise<void> {
     for (const [key, reason] of this.#due) {
       if (isNeeded(key) || !this.#parts.rights.mayRemove(key)) continue;

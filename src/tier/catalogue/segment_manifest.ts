@@ -23,11 +23,11 @@ export interface IndexRange extends ObjectRange {
   readonly crc?: number;
 }
 
-/** What a leader keeps in memory of a stored segment. */
+/** The state of a stored segment that a leader keeps in memory. */
 export interface SegmentEntry {
   readonly id: Uuid;
   readonly baseOffset: number;
-  /** The offset behind its last record. */
+  /** The offset after the segment's last record. */
   readonly endOffset: number;
   /** Of the batches. */
   readonly sizeBytes: number;
@@ -50,9 +50,9 @@ export interface TieredSegment extends SegmentEntry {
 
 /** The plugin reads in chunks; without compression and encryption only their size matters. */
 const CHUNK_BYTES = 4 * 1024 * 1024;
-/** No index is larger: it would take memory that a manifest from elsewhere must not ask for. */
+/** The maximum size of an index, so that a foreign manifest cannot demand too much memory. */
 const MAX_INDEX_BYTES = 256 * 1024 * 1024;
-/** A manifest is a page of text; an object with its name that is larger is none. */
+/** A manifest is about a page of text; a larger object with a manifest's name is not a manifest. */
 export const MAX_MANIFEST_BYTES = 1024 * 1024;
 
 export function encodeManifest(partition: TieredPartition, segment: TieredSegment): Uint8Array {
@@ -75,7 +75,7 @@ export function encodeManifest(partition: TieredPartition, segment: TieredSegmen
       brokerId: segment.brokerId,
       eventTimestampMs: segment.copiedMs,
       segmentLeaderEpochs: Object.fromEntries(segment.epochs.map((one) => [one.epoch, one.startOffset])),
-      // The plugin refuses unknown fields everywhere but in this object, which it never reads.
+      // The plugin rejects unknown fields everywhere except in this object, which it never reads.
       indexChecksums: Object.fromEntries(INDEX_PARTS.map((part) => [part, indexes[part]?.crc])),
     },
   }));
@@ -93,8 +93,8 @@ export function plainChunks(sizeBytes: number): object {
 }
 
 /**
- * Decodes the manifest of a plain segment; `encoding` translates all others to that form. With its `key`, a manifest
- * must be that of this place, and gets the id in the key. Throws {@link DecodeError}.
+ * Decodes the manifest of a plain segment; `encoding` translates all others to that form. If `key` is given, the
+ * manifest must match that key, and gets its id from the key. Throws {@link DecodeError}.
  */
 export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);
@@ -115,7 +115,8 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   if (lastOffset < baseOffset || epochs.length === 0) {
     throw new DecodeError("read manifest: an empty segment");
   }
-  // Retention goes by it; it is -1 for records without a timestamp, and may be huge where producers send nanoseconds.
+  // Retention uses this timestamp. It is -1 for records without a timestamp, and may be huge if producers send
+  // nanoseconds.
   const maxTimestampMs = Number(metadata.value("maxTimestampMs"));
   if (!Number.isInteger(maxTimestampMs)) {
     throw new DecodeError("read manifest: missing maxTimestampMs");

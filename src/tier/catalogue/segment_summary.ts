@@ -1,6 +1,6 @@
 /**
- * The summary of a partition's manifests in one object, so that a new leader need not read each of them. It may be
- * old, or absent: the manifests decide.
+ * The summary of a partition's manifests in one object, so that a new leader need not read each of them. The summary
+ * may be stale or absent: the manifests are authoritative.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -14,7 +14,10 @@ import type { SegmentEntry } from "./segment_manifest.ts";
 export interface Summary {
   /** The term in which it was stored. */
   readonly term: string;
-  /** The store has had all records from this offset on. Those that it lacks, and that nobody deleted, are missing. */
+  /**
+   * The store once had all records from this offset on. Any of them that it lacks, and that nobody deleted, are
+   * missing.
+   */
   readonly firstOffset: number;
   /** The names of the start markers. */
   readonly starts: readonly string[];
@@ -34,7 +37,7 @@ export function encodeSummary(summary: Summary): Uint8Array {
   return encodeUtf8(JSON.stringify({ version: 1, ...summary, segments }));
 }
 
-/** Null when this history has none, and the reason when it is damaged. Throws StoreError. */
+/** Null when this history has no summary; the reason when the summary is corrupt. Throws StoreError. */
 export async function readSummary(
   store: ObjectStore,
   key: string,
@@ -51,8 +54,8 @@ export async function readSummary(
 }
 
 /**
- * Whether Kafka has led the partition since its summary, by the segments that the summary lacks. Then the summary
- * proves no loss: Kafka's retention leaves no start marker.
+ * Whether Kafka has led the partition since its summary, judging by the segments that the summary lacks. If so, the
+ * summary cannot prove a loss: Kafka's retention leaves no start marker.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
   return newer.some(({ id }) => fieldsOfId(id) === null);

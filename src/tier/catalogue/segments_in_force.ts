@@ -1,8 +1,8 @@
 /**
- * Which of a partition's stored segments hold its records. Every leader ends its segments elsewhere, one that was
- * deposed may still have been copying, and after an unclean election records were stored that are not the partition's
- * any more. So segments overlap, and the epochs of their records decide: what a later leader has stored replaces what
- * earlier ones have stored from there on.
+ * Decides which of a partition's stored segments hold its records. Segments overlap: each leader ends its segments at
+ * different offsets, a deposed leader may still have been copying, and after an unclean election some stored records no
+ * longer belong to the partition. The epochs of the records decide: a later leader's records replace those of earlier
+ * leaders from that offset on.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
@@ -13,7 +13,7 @@ import type { SegmentEntry } from "./segment_manifest.ts";
 export interface SegmentInForce<S extends SegmentEntry = SegmentEntry> {
   readonly segment: S;
   readonly from: number;
-  /** The offset behind the part. */
+  /** The offset after the part. */
   readonly to: number;
 }
 
@@ -23,7 +23,7 @@ export interface Lineage {
   readonly logEndOffset: number;
 }
 
-/** Where there is no such log: every epoch may be the partition's, and ends where a later one begins. */
+/** For callers without a leader's log: every epoch may belong to the partition, and ends where a later epoch begins. */
 export const ANY_LINEAGE: Lineage = {
   epochs: { endOffsetFor: (epoch) => ({ epoch, endOffset: Infinity }) },
   logEndOffset: Infinity,
@@ -43,7 +43,8 @@ export function segmentsInForce<S extends SegmentEntry>(
   let covering: SegmentEntry | null = null;
   for (const segment of ordered) {
     const from = startOf(segment);
-    // A leader writes an offset once: a segment that it stored again, perhaps after a restart, is the same.
+    // A leader writes each offset once, so a segment that it stored again, perhaps after a restart, has the same
+    // records.
     const isRepeated = covering !== null && lastEpoch(covering) === lastEpoch(segment) &&
       segment.endOffset <= covering.endOffset;
     const to = Math.min(segment.endOffset, endInLog(segment, lineage));
@@ -57,7 +58,9 @@ export function segmentsInForce<S extends SegmentEntry>(
   return inForce;
 }
 
-/** Up to where all records from `offset` on are stored; `offset` itself when the one there is not. */
+/**
+ * The offset up to which all records from `offset` on are stored; `offset` itself when the record there is not stored.
+ */
 export function storedUpTo(inForce: readonly SegmentInForce[], offset: number): number {
   let end = offset;
   for (const { from, to } of inForce) if (from <= end && to > end) end = to;
@@ -75,12 +78,12 @@ export function gapsIn(inForce: readonly SegmentInForce[], range: OffsetRange): 
   return gaps;
 }
 
-/** The place of the part that holds `offset`, -1 when none does. */
+/** The index of the part that holds `offset`, -1 when none does. */
 export function indexOfOffset(inForce: readonly SegmentInForce[], offset: number): number {
   return inForce.findIndex(({ from, to }) => from <= offset && offset < to);
 }
 
-/** Of records that were given up before their segment was copied, the epochs say nothing. */
+/** The epochs do not cover records that were deleted before their segment was copied. */
 export function startOf({ baseOffset, epochs }: SegmentEntry): number {
   return Math.max(baseOffset, epochs[0]!.startOffset);
 }
@@ -89,7 +92,10 @@ export function lastEpoch({ epochs }: SegmentEntry): number {
   return epochs.at(-1)!.epoch;
 }
 
-/** Where the records of its last epoch end in the leader's log: those behind it were lost in an unclean election. */
+/**
+ * Where the records of the segment's last epoch end in the leader's log. Later records were lost in an unclean
+ * election.
+ */
 function endInLog(segment: SegmentEntry, { epochs, logEndOffset }: Lineage): number {
   return epochs.endOffsetFor(lastEpoch(segment), logEndOffset).endOffset;
 }

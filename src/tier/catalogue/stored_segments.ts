@@ -1,7 +1,7 @@
 /**
- * What a store has of one partition in this history: its segments, where it begins, and what leaders have discarded. A
- * store may list an object some time after it has taken it, and may have lost an answer, so that nothing here is final
- * until it is listed again.
+ * The stored state of one partition in this history: its segments, its start offset, and the records that leaders have
+ * discarded. A store may list an object some time after storing it, and a response may be lost, so nothing here is
+ * final until the next listing.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -41,12 +41,14 @@ export interface StoredSegmentsParts extends RemovalParts {
 
 /** A partial listing has at least this many known segments. With their three objects each, they fit one page. */
 const LISTED_SEGMENTS = 250;
-/** A summary lacks at most one change for this many segments, and never more than {@link MAX_UNSUMMARIZED}. */
+/**
+ * A summary may lack at most one change per this many segments, and never more than {@link MAX_UNSUMMARIZED} changes.
+ */
 const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
 
 export class StoredSegments {
-  /** Where the partition begins by a recorded decision. */
+  /** The start offset of the partition, according to a recorded decision. */
   start = 0;
   /** The lowest offset that the store is known to have had; Infinity for none. */
   firstOffset = Infinity;
@@ -54,7 +56,7 @@ export class StoredSegments {
   isFirstOffsetCertain = false;
   /** The segments that lack an object, as of the last listing. */
   readonly incomplete: ListedSegments["incomplete"] = new Map();
-  /** The keys of manifests and indexes that a read has found damaged, until they are repaired or proved sound. */
+  /** The keys of manifests and indexes that a read has found corrupt, until they are repaired or proved valid. */
   readonly suspects = new Set<string>();
   readonly #parts: StoredSegmentsParts;
   readonly #partition: TieredPartition;
@@ -89,7 +91,7 @@ export class StoredSegments {
     return this.#discards.size > 0;
   }
 
-  /** Whether the history has got a term whose objects the last listing left out. */
+  /** Whether the history has gained a term whose objects the last listing left out. */
   get isHistoryChanged(): boolean {
     return [...this.#foreignTerms].some((term) => this.#parts.rights.history.has(term));
   }
@@ -128,7 +130,7 @@ export class StoredSegments {
   }
 
   /**
-   * Lists the objects of the newest segments, and of all that have records from `offset` on. The summary stands for the
+   * Lists the objects of the newest segments, and of all segments with records from `offset` on. The summary covers the
    * others. Offset 0 lists everything, and finds orphans. Throws StoreError.
    */
   async list(offset: number): Promise<void> {
@@ -296,7 +298,7 @@ export class StoredSegments {
     if (offset > this.start) await this.#mark(offset);
   }
 
-  /** Has the partition begin at `offset`, for this leader and all later ones. Throws StoreError. */
+  /** Makes the partition begin at `offset`, for this leader and all later ones. Throws StoreError. */
   async lowerStart(offset: number): Promise<void> {
     await this.#mark(offset);
     const higher = [...this.#starts].filter((key) => (offsetOfStart(key) ?? 0) > offset);
@@ -311,7 +313,7 @@ export class StoredSegments {
     this.#unsummarized++;
   }
 
-  /** Records that objects do not count, for all who read the store. Throws StoreError. */
+  /** Records, for all readers of the store, that these objects do not count. Throws StoreError. */
   async discard(discards: Discards): Promise<void> {
     const key = discardsKey(this.#partition, this.newId());
     await this.#parts.store.put(key, contentOf(encodeDiscards(discards)));

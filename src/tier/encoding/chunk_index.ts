@@ -12,7 +12,7 @@ import type { ManifestFields } from "../catalogue/manifest_fields.ts";
 const MAX_CHUNK_BYTES = 64 * 1024 * 1024;
 /** The limit for the encoded sizes of a segment's chunks. */
 const MAX_SIZES_BYTES = 4 * 1024 * 1024;
-/** How much larger than its content a chunk may be: incompressible, and encrypted. */
+/** The maximum ratio of a chunk's size to its content, for incompressible and encrypted data. */
 const MOST_OVERHEAD = 1.01;
 const OVERHEAD_BYTES = 1024;
 
@@ -21,7 +21,7 @@ export interface ChunkIndex {
   readonly chunkBytes: number;
   /** Of the segment. */
   readonly totalBytes: number;
-  /** Where each chunk begins in the object, and at last where the object ends. */
+  /** The position of each chunk in the object, followed by the end of the object. */
   readonly positions: Float64Array;
 }
 
@@ -72,8 +72,9 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
 }
 
 /**
- * The sizes as Base64 of zstd of: their number, the least of all but the last, how many bytes each difference from it
- * takes, the differences, and the last size whole. One size stands alone behind the number.
+ * The sizes as Base64 of zstd of these fields: the count, the minimum of all sizes but the last, the number of bytes
+ * per difference from that minimum, the differences, and the last size in full. A single size directly follows the
+ * count.
  */
 function encodeSizes(sizes: readonly number[]): string {
   const [last, others] = [sizes.at(-1) ?? 0, sizes.slice(0, -1)];
@@ -99,7 +100,7 @@ function widthOf(value: number): number {
   return value <= 0xff ? 1 : value <= 0xffff ? 2 : value <= 0xffffff ? 3 : 4;
 }
 
-/** Throws DecodeError unless there are `count`. */
+/** Throws DecodeError unless there are `count` sizes. */
 function decodeSizes(text: string, count: number): number[] {
   const compressed = fromBase64(text);
   if (compressed === null) throw new DecodeError("read manifest: the chunk sizes are not Base64");

@@ -1,4 +1,6 @@
-/** Makes the chunks of a segment, and reads them again: compressed with zstd, then encrypted, or one of both. */
+/**
+ * Encodes and decodes the chunks of a segment. A chunk is compressed with zstd, then encrypted, or only one of the two.
+ */
 
 import { DecodeError } from "../../core/errors.ts";
 import type { Loop } from "../../core/work/runner.ts";
@@ -14,7 +16,7 @@ export interface ChunkFormat {
   readonly cipher: SegmentCipher | null;
 }
 
-/** The content of a chunk, which has so many bytes. Throws DecodeError. */
+/** Decodes a chunk whose content has the given length. Throws DecodeError. */
 export async function decodeChunk(
   stored: Uint8Array,
   { isCompressed, cipher }: ChunkFormat,
@@ -39,14 +41,14 @@ export interface ChunkedContentOptions extends ChunkFormat {
 }
 
 /**
- * The chunks of a segment as the content of an object. What is compressed is compressed twice: the store asks for the
- * size first, and a segment is too large to be kept in memory.
+ * The chunks of a segment as the content of an object. Compression runs twice: the store needs the size first, and a
+ * segment is too large to keep in memory.
  */
 export class ChunkedContent implements ObjectContent {
   readonly index: ChunkIndex;
   readonly #content: ObjectContent;
   readonly #options: ChunkedContentOptions;
-  /** One for each chunk, so that it is the same whenever it is read. */
+  /** One nonce for each chunk, so that a chunk has the same bytes whenever it is read. */
   readonly #nonces: Uint8Array;
   #last: { readonly chunk: number; readonly bytes: Uint8Array } | null = null;
 

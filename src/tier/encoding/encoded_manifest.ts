@@ -18,13 +18,16 @@ export interface SegmentEncoding {
   readonly isCompressed: boolean;
   /** Null when it is not encrypted. The data key is as {@link KeyRing.wrap} gives it. */
   readonly encryption: { readonly dataKey: string; readonly aad: Uint8Array } | null;
-  /** Where the indexes are in their object, and where they would be in one that is not encrypted. */
+  /** The positions of the indexes in their object, and their positions in an unencrypted object. */
   readonly indexes: readonly { readonly plain: ObjectRange; readonly stored: ObjectRange }[];
 }
 
 type JsonRange = { readonly position: number; readonly size: number } | null;
 
-/** The manifest as that of a plain segment, and how the segment is stored; null when it is plain. Throws DecodeError. */
+/**
+ * Converts a manifest to that of a plain segment, and returns it with the segment's encoding, which is null for a plain
+ * segment. Throws DecodeError.
+ */
 export function plainManifest(bytes: Uint8Array): { plain: Uint8Array; encoding: SegmentEncoding | null } {
   const manifest = ManifestFields.parse(bytes);
   const isEncrypted = (manifest.value("encryption") ?? null) !== null;
@@ -53,7 +56,7 @@ function encryptionIn(fields: ManifestFields): SegmentEncoding["encryption"] {
   return { dataKey: String(fields.value("dataKey")), aad };
 }
 
-/** The manifest of a segment that is stored in this way, from that of the plain one. */
+/** Converts the manifest of a plain segment to that of a segment with this encoding. */
 export function encodedManifest(
   plain: Uint8Array,
   { chunks, isCompressed, encryption }: Omit<SegmentEncoding, "indexes">,
@@ -72,7 +75,7 @@ export function encodedManifest(
   }));
 }
 
-/** The ranges of the indexes when each that is not empty takes `more` bytes more. */
+/** The ranges of the indexes when each non-empty index grows by `more` bytes. */
 function movedIndexes(fields: ManifestFields, more: number) {
   const ranges: Record<string, JsonRange> = {};
   const indexes: { plain: ObjectRange; stored: ObjectRange }[] = [];

@@ -1,6 +1,6 @@
 /**
- * A store whose segments may be compressed and encrypted, in the format of Aiven's open-source plugin for Kafka. To
- * the rest of the broker they are as they were on the disk: ranges, sizes and manifests are those of plain segments.
+ * A store whose segments may be compressed and encrypted, in the format of Aiven's open-source plugin for Kafka. The
+ * rest of the broker sees them as they were on the disk: ranges, sizes and manifests are those of plain segments.
  */
 
 import { concatenate } from "../../core/bytes/bytes.ts";
@@ -45,7 +45,7 @@ export interface EncodedStoreParts {
   readonly format: SegmentFormat;
 }
 
-/** Chunks that were read last, for readers that go on in them. */
+/** How many recently read chunks are cached, for readers that continue in them. */
 const KEPT_CHUNKS = 4;
 const COPY_BYTES = 512 * 1024;
 
@@ -63,7 +63,7 @@ export class EncodedStore extends StoreLayer {
   readonly #parts: EncodedStoreParts;
   /** Compressed and encrypted segments by key without suffix. Readers get the manifest first, which adds them here. */
   readonly #encoded = new Map<string, KnownSegment>();
-  /** Those that are being stored. */
+  /** The segments that are being stored. */
   readonly #written = new Map<string, Written>();
   readonly #chunks = new Map<string, Promise<Uint8Array>>();
 
@@ -92,7 +92,7 @@ export class EncodedStore extends StoreLayer {
     if (encoding === null) return plain;
     const { encryption } = encoding;
     try {
-      // A broker without the key must not take the segment for one that is not there.
+      // A broker without the key must not treat the segment as missing.
       if (encryption !== null) this.#parts.keys.check(encryption.dataKey);
     } catch (error) {
       throw unreadable(key, error);
@@ -184,7 +184,7 @@ export class EncodedStore extends StoreLayer {
     try {
       await this.#put(key, content);
     } catch (error) {
-      // A segment is copied again under another id, so that this would stay in memory for good.
+      // A retry copies the segment under another id, so this entry would stay in memory for ever.
       this.#written.delete(segmentOf(key));
       throw unreadable(key, error);
     }
@@ -272,7 +272,7 @@ function* copied(bytes: Uint8Array, target: Uint8Array): PlainSteps<void> {
   }
 }
 
-/** An error that names the object when its content is to blame. */
+/** An error that names the object when the object's content is the cause. */
 function unreadable(key: string, error: unknown): unknown {
   return error instanceof DecodeError ? new StoreError(`read ${key}: ${error.message}`) : error;
 }

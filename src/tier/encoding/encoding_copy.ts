@@ -1,6 +1,6 @@
 /**
- * A second copy of a segment's encoding, behind its indexes. Without it, the loss of a manifest would make the batches
- * unreadable. Aiven's plugin reads the indexes by their ranges, and never gets there.
+ * A second copy of a segment's encoding, after its indexes. Without it, the loss of a manifest would make the batches
+ * unreadable. Aiven's plugin reads the indexes by their ranges, and never reads the copy.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";

@@ -30,7 +30,7 @@ const OAEP = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha3-512" }
 export class KeyRing {
   readonly #pairs: ReadonlyMap<string, KeyPair>;
 
-  /** By the ids of the pairs. Throws UsageError for a text that is no key. */
+  /** Keyed by the ids of the pairs. Throws UsageError for a text that is not a key. */
   constructor(pairs: ReadonlyMap<string, KeyPairTexts>) {
     this.#pairs = new Map([...pairs].map(([id, texts]) => [id, keyPairOf(id, texts)]));
   }
@@ -40,7 +40,7 @@ export class KeyRing {
     return `${id}:${toBase64(publicEncrypt({ key: this.#pairOf(id).publicKey, ...OAEP }, dataKey))}`;
   }
 
-  /** Throws DecodeError when the pair that a manifest's text names is not here. */
+  /** Throws DecodeError when a manifest's text names an unknown key pair. */
   check(text: string): void {
     this.#pairOf(idIn(text));
   }

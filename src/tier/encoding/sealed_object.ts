@@ -1,6 +1,7 @@
 /**
- * Objects that are encrypted as a whole, beside encrypted segments: a line with the data key, as manifests have it, then
- * the sealed content. Its key is authenticated too, so that one object cannot take the place of another.
+ * Objects that are encrypted as a whole and stored beside encrypted segments: a line with the data key, in the format
+ * of manifests, then the sealed content. The object's key is authenticated too, so that one object cannot replace
+ * another.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";

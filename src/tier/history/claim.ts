@@ -12,8 +12,8 @@ import { History } from "./history.ts";
 export const MAX_RENEWAL_MS = 10_000;
 
 /**
- * A tentative writer stores, and removes nothing: the former writer may still be alive. A claim is released when the
- * last broker has stopped.
+ * A tentative writer stores objects but removes none, because the former writer may still be alive. A claim is released
+ * when the last broker has stopped.
  */
 const STATES = ["tentative", "firm", "released"] as const;
 
@@ -36,7 +36,7 @@ export function encodeClaim(claim: Claim): Uint8Array {
   return encodeUtf8(JSON.stringify({ version: 1, ...claim }));
 }
 
-/** Null when there is none. Throws StoreError, and DecodeError for a damaged one. */
+/** Null when there is no claim. Throws StoreError, and DecodeError for a corrupt claim. */
 export async function readClaim(store: ObjectStore, clusterId: string): Promise<Claim | null> {
   try {
     const bytes = await getIfPresent(store, claimKey(clusterId));

@@ -1,6 +1,6 @@
 /**
  * A leader's decision that stored objects are not part of its partition: after an unclean election, or after a restore
- * within a term. It is stored beside them, so that readers without the leader's log follow it too.
+ * within a term. The decision is stored beside the objects, so that readers without the leader's log follow it too.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -25,7 +25,7 @@ export function encodeDiscards(discards: Discards): Uint8Array {
   return encodeCheckpoint([...discards].map(([stem, offset]) => `${stem} ${offset}`));
 }
 
-/** Empty when the object is removed meanwhile. Throws StoreError, also for a damaged one. */
+/** Empty when the object was removed meanwhile. Throws StoreError, also for a corrupt object. */
 export async function readDiscards(store: ObjectStore, { key, sizeBytes }: StoredObject): Promise<Discards> {
   try {
     if (sizeBytes === 0 || sizeBytes > MAX_BYTES) throw new DecodeError(`it has ${sizeBytes} bytes`);
@@ -60,7 +60,7 @@ export function withoutDiscarded<S extends SegmentEntry>(
   });
 }
 
-/** Where a partition begins by the keys of its start markers. */
+/** The start offset of a partition, according to the keys of its start markers. */
 export function startOfMarkers(keys: Iterable<string>, discards: Discards): number {
   let start = 0;
   for (const key of keys) if (!discards.has(stemOf(key))) start = Math.max(start, offsetOfStart(key) ?? 0);

@@ -1,9 +1,9 @@
 /**
- * The history that an object belongs to. The id in its name has the term in which it was stored, so a listing shows
- * which objects another copy of the cluster has stored.
+ * The history that an object belongs to. The id in the object's name contains the term in which it was stored, so a
+ * listing shows which objects another copy of the cluster has stored.
  *
- * Such an id is a UUID of version 8: the term (6 bytes), a mark (2), the CRC of a segment's last batch (4), and 4 random
- * bytes. Kafka and earlier releases draw ids of version 4. Their objects belong to every history.
+ * Such an id is a UUID of version 8: the term (6 bytes), a mark (2), the CRC of a segment's last batch (4), and 4
+ * random bytes. Kafka and earlier releases generate ids of version 4. Their objects belong to every history.
  */
 
 import { toHex } from "../../core/bytes/hex.ts";
@@ -19,7 +19,7 @@ const MARK = "855c";
 /** The fields of an id. */
 export interface IdFields {
   readonly term: string;
-  /** Of the last batch; 0 in objects that are no segments. */
+  /** The CRC of the last batch; 0 for objects that are not segments. */
   readonly lastCrc: number;
 }
 
@@ -63,7 +63,7 @@ export class History {
     return this === History.ANY || term === NO_TERM || this.#terms.has(term) || isForgotten(term, this.terms);
   }
 
-  /** Whether this history goes on from an earlier one, and has discarded nothing of it. */
+  /** Whether this history continues an earlier history, and has discarded nothing of it. */
   continues(earlier: History): boolean {
     return earlier === this || earlier.terms.every((term) => this.has(term));
   }

@@ -21,15 +21,15 @@ export interface Comparison {
   readonly log: PartitionLog;
 }
 
-/** A segment whose records from `offset` on are not those of the log. */
+/** A segment whose records differ from the log from `offset` on. */
 export interface Divergence {
   readonly segment: SegmentEntry;
   readonly offset: number;
 }
 
 /**
- * The segments that have other records than a leader's log, or records behind its end. `isCut` tells whether a segment
- * ends before its last batch. Throws StoreError.
+ * The segments whose records differ from a leader's log, or lie beyond its end. `isCut` tells whether a segment ends
+ * before its last batch. Throws StoreError.
  */
 export async function divergingSegments(
   segments: readonly SegmentEntry[],
@@ -47,7 +47,7 @@ export async function divergingSegments(
   for (const segment of overlapping.sort((a, b) => b.endOffset - a.endOffset)) {
     const fields = fieldsOfId(segment.id);
     const term = fields?.term ?? NO_TERM;
-    // A later leader has stored it, and this one does not know yet that it is deposed.
+    // A later leader has stored this segment, and this leader does not know yet that it is deposed.
     if (term === currentTerm && lastEpoch(segment) > log.epochs.latestEpoch) continue;
     const from = Math.max(startOf(segment), log.logStartOffset);
     let offset = endOfSameEpochs(segment, log, from);
@@ -62,7 +62,10 @@ export async function divergingSegments(
   return found;
 }
 
-/** The first offset from `from` on that has another leader epoch in the log, or is in only one of the two. */
+/**
+ * The first offset from `from` on whose leader epoch differs between the segment and the log, or that only one of them
+ * has.
+ */
 function endOfSameEpochs(segment: SegmentEntry, log: PartitionLog, from: number): number {
   const end = Math.max(from, Math.min(segment.endOffset, log.logEndOffset));
   const changes = [...segment.epochs, ...log.epochs.entries].map(({ startOffset }) => startOffset);

@@ -1,4 +1,4 @@
-/** A new leader makes its log and its store agree, before it copies or gives up anything. */
+/** A new leader reconciles its log with its store, before it copies or deletes anything. */
 
 import type { Logger } from "../../core/logger.ts";
 import { baseOffsetOf, LOG, stemOf } from "../catalogue/object_keys.ts";
@@ -17,7 +17,7 @@ export interface Reconciliation extends Comparison {
   readonly isLeader: () => boolean;
 }
 
-/** Records which stored segments have other records than the log. Throws StoreError. */
+/** Records which stored segments differ from the log. Throws StoreError. */
 export async function discardDiverging(parts: Reconciliation): Promise<void> {
   const { stored, rights, log, logger } = parts;
   const isCut = (segment: SegmentEntry) => stored.get(stored.keyOf(segment)) !== segment;
@@ -45,7 +45,7 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
   );
 }
 
-/** Where the partition ends by its store alone. The newest batches may lack their manifest. */
+/** The end offset of the partition according to its store alone. The newest batches may lack their manifest. */
 async function storedEnd({ store, stored, log }: Reconciliation): Promise<number> {
   let end = Math.max(stored.start, segmentsInForce(stored.all, ANY_LINEAGE).at(-1)?.to ?? 0);
   for (const [key, { objects: { [LOG]: batches }, isRepairable }] of stored.incomplete) {
@@ -64,7 +64,7 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
   return end;
 }
 
-/** Has a log that was lost go on behind its stored records, whose offsets new records would take otherwise. */
+/** Makes a lost log continue after its stored records. Otherwise new records would reuse their offsets. */
 export async function continueBehindStore(parts: Reconciliation): Promise<void> {
   const { log, logger } = parts;
   const endOffset = await storedEnd(parts);

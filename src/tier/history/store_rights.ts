@@ -3,7 +3,7 @@
 import { StoreError } from "../store/object_store.ts";
 import type { History } from "./history.ts";
 
-/** Another copy of the cluster writes to the store, or may. */
+/** Another copy of the cluster writes to the store, or may do so. */
 export class NotWriterError extends StoreError {}
 
 export interface StoreRights {

@@ -19,7 +19,7 @@ export interface WriterStoreParts {
   readonly clusterId: string;
   readonly platform: Pick<Platform, "clock" | "random">;
   readonly logger: Logger;
-  /** Whether the node starts from another directory than before. Its original may come back then. */
+  /** Whether the node starts from a different directory than before. In that case the original node may come back. */
   readonly isCopy: boolean;
   readonly history: () => History;
   /** True while this node's metadata are certainly recent. */
@@ -29,16 +29,16 @@ export interface WriterStoreParts {
   readonly isHeld: (takeoverMs: number) => boolean;
 }
 
-/** A claim expires after this many renewal intervals without a change. A live cluster skips one at most. */
+/** A claim expires after this many renewal intervals without a change. A live cluster skips at most one renewal. */
 const LEASE_RENEWALS = 4;
-/** After another writer was seen alive, its silence must last this many times as long: it may only be restarting. */
+/** After another writer was seen alive, it must be silent for this many leases, because it may only be restarting. */
 const RIVAL_LEASES = 15;
 
 type Decision = Pick<Claim, "state" | "takeover">;
 
 export class WriterStore extends StoreLayer implements StoreRights {
   readonly #parts: WriterStoreParts;
-  /** The claim of this history as of the last check; null when the store has another one. */
+  /** The claim of this history as of the last check; null when the store has a different claim. */
   #own: Claim | null = null;
   /** The start of the last complete check. All times here are monotonic. */
   #checkedMs = -Infinity;
@@ -136,7 +136,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
-    // A full store refuses the renewal. Removals must go on then.
+    // A full store rejects the renewal. Removals must still work then.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
     if (decision === null || isOwn && isRenewed && decision.state === claim.state) return;
     this.#onChecked(await this.#write(decision, history), { beganMs, history });
@@ -154,7 +154,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
     this.#hasRival = false;
   }
 
-  /** A damaged claim is an error until it has stayed so for a lease. Then it counts as a claim of another history. */
+  /**
+   * A corrupt claim is an error until it has stayed corrupt for a lease. Then it counts as a claim of another history.
+   */
   async #read(): Promise<Claim | null> {
     const { store, clusterId, renewalMs } = this.#parts;
     try {
@@ -171,13 +173,13 @@ export class WriterStore extends StoreLayer implements StoreRights {
     }
   }
 
-  /** A tentative claim is firm after a lease without an objection. */
+  /** A tentative claim becomes firm after a lease without an objection. */
   #continued({ state, takeover }: Decision): Decision {
     const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#slowestRenewalMs;
     return { state: isOver ? "firm" : state, takeover };
   }
 
-  /** Decides about a claim that is not of the current term. Null leaves the store to its writer. */
+  /** Decides about a claim that is not from the current term. Null leaves the store to its writer. */
   #decide(claim: Claim | null, history: History, isRenewed: boolean): Decision | null {
     const own = this.#own;
     if (claim === null) {
@@ -191,8 +193,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
-      // With a claim of its own, this node has only got another controller. Without one the cluster has crashed, or
-      // this is a copy of a live cluster, which objects at its next check.
+      // If this node has a claim of its own, only its controller has changed. Otherwise the cluster has crashed, or
+      // this is a copy of a live cluster, which will object at its next check.
       return own === null ? { state: "tentative", takeover } : this.#continued(claim);
     }
     const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
@@ -204,7 +206,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
       ? silentMs >= RIVAL_LEASES * leaseMs
       : claim.state === "released" || silentMs >= leaseMs;
     if (!isOver) return null;
-    // An earlier term that nobody renews was stored by a request that came late.
+    // A claim of an earlier term that nobody renews was stored by a delayed request.
     return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
   }
 

@@ -12,7 +12,7 @@ import { INDEXES, LOG } from "../catalogue/object_keys.ts";
 import { type ObjectStore, StoreError } from "../store/object_store.ts";
 import type { IndexPart, TieredSegment } from "../catalogue/segment_manifest.ts";
 
-/** How much is asked for at once: a request takes long, however little it brings. */
+/** The size of one read: a request takes long, however little it returns. */
 const PIECE_BYTES = 8 * 1024 * 1024;
 
 const indexParts: Readonly<Record<string, IndexPart>> = {

@@ -1,7 +1,6 @@
 /**
- * Verifies remote storage: that each segment is there as its manifest says, the checksum of every batch and the indexes,
- * that no offsets are missing between segments, and that nothing lies there that nobody uses. It only reads. A cluster
- * may use the store meanwhile.
+ * Verifies remote storage: each segment matches its manifest, all batch checksums and the indexes are valid, no offsets
+ * are missing between segments, and no object is unused. It only reads. A cluster may use the store meanwhile.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -26,7 +25,10 @@ export interface VerifyStoreOptions {
   readonly deep: boolean;
 }
 
-/** The partitions in a store; null when it has none, nor anything else of a cluster. Throws StoreError. */
+/**
+ * The partitions in a store; null when the store has no partitions and no other objects of a cluster. Throws
+ * StoreError.
+ */
 export async function planStore(store: ObjectStore): Promise<StoredPartition[] | null> {
   const folders = await store.folders();
   const topics = folders.filter((name) => topicIdOfFolder(name) !== null);
@@ -65,7 +67,7 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   for (const [key, segment] of segments) await verifyStored({ key, segment, partition }, options);
 }
 
-/** Objects that make no segment, as a broker leaves them that ends while it copies. */
+/** Objects that form no segment, such as those that a broker leaves when it ends during a copy. */
 function noteOrphans({ objects }: StoredPartition, report: VerifyReport): void {
   for (const key of objects.others) report.note(key, "is an unknown object");
   for (const key of objects.foreign) {
@@ -96,7 +98,7 @@ async function verifyStored(
   { store, report, deep }: VerifyStoreOptions,
 ): Promise<void> {
   const { baseOffset, endOffset, epochs } = segment;
-  // The manifest is stored last and removed first, so that the rest must be there.
+  // The manifest is stored last and removed first, so the other objects must exist.
   const isThere = (suffix: SegmentPart) => partition.objects.segments.get(key)?.[suffix] !== undefined;
   const absent = ([LOG, INDEXES] as const).filter((suffix) => !isThere(suffix));
   for (const suffix of absent) report.damage(key + suffix, "is missing, but its manifest exists");

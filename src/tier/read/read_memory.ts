@@ -1,6 +1,6 @@
 /**
  * The memory that all reads of stored segments share, and the queue for it. An unread stretch stays for a while even
- * when others wait: otherwise many slow readers would evict each other's.
+ * when other reads wait: otherwise many slow readers would evict each other's stretches.
  */
 
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -10,7 +10,9 @@ import type { Stretch } from "./stretch.ts";
 
 /** The limit for all stretches together. */
 const MAX_BYTES = 96 * 1024 * 1024;
-/** How long an unread stretch stays while others need its memory, and an unused one in any case. */
+/**
+ * How long an unread stretch stays while other reads need its memory, and how long an unused stretch stays in any case.
+ */
 const UNREAD_MS = 10_000;
 const UNUSED_MS = 30_000;
 const CHECK_MS = 1_000;
@@ -21,11 +23,11 @@ export interface HeldStretch {
   /** Whether it was read to its end. */
   isRead: boolean;
   usedMs: number;
-  /** Takes it away from its partition. */
+  /** Removes the stretch from its partition. */
   readonly drop: (held: HeldStretch) => void;
 }
 
-/** Reads about so many bytes; never rejects. */
+/** Reads about `byteLength` bytes; never rejects. */
 export type StretchRead = (byteLength: number) => Promise<HeldStretch | null>;
 
 export interface ReadLimits {
@@ -33,14 +35,14 @@ export interface ReadLimits {
   readonly running: () => number;
   /** How many more may wait (`remote.log.reader.max.pending.tasks`). */
   readonly waiting: () => number;
-  /** Whether none may begin now, because of `remote.log.manager.fetch.max.bytes.per.second`. */
+  /** Whether new reads are throttled now, because of `remote.log.manager.fetch.max.bytes.per.second`. */
   readonly isThrottled: () => boolean;
 }
 
 export class ReadMemory {
   /**
-   * Buffers are reused: allocating new ones would cost as much as the read. The answers of a bucket come into them from
-   * another thread.
+   * Buffers are reused: allocating new ones would cost as much as the read. Another thread writes the responses of a
+   * bucket into them.
    */
   readonly buffers = new ReadBuffers({
     stepBytes: STRETCH_BYTES / 4,
@@ -49,7 +51,7 @@ export class ReadMemory {
   });
   readonly #platform: { readonly clock: Clock; readonly timers: Timers };
   readonly #limits: ReadLimits;
-  /** The one that was used longest ago comes first. */
+  /** The least recently used stretch comes first. */
   readonly #held = new Set<HeldStretch>();
   #heldBytes = 0;
   #running = 0;
@@ -63,7 +65,10 @@ export class ReadMemory {
     this.#limits = limits;
   }
 
-  /** Has `read` run when it is its turn, with less than it wants if others wait. False when too many do already. */
+  /**
+   * Queues `read`. It gets fewer bytes than it wants if other reads wait. Returns false when too many reads already
+   * wait.
+   */
   add(read: StretchRead, wantedBytes: number): boolean {
     if (this.#waiting.length >= this.#limits.waiting()) return false;
     this.#waiting.push({ read, wantedBytes });
@@ -79,7 +84,7 @@ export class ReadMemory {
     if (held.isRead && this.#waiting.length > 0) this.#next();
   }
 
-  /** Keeps the bytes of a stretch as they are, even if it is dropped, until the function that it returns is called. */
+  /** Keeps the bytes of a stretch unchanged, even if the stretch is dropped, until the returned function is called. */
   lend({ stretch: { bytes } }: HeldStretch): () => void {
     this.buffers.share(bytes);
     return () => this.buffers.release(bytes);
@@ -110,7 +115,7 @@ export class ReadMemory {
     if (!isIdle) this.#timer ??= this.#platform.timers.after(CHECK_MS, () => this.#check());
   }
 
-  /** How much the first that waits may read. */
+  /** How many bytes the first waiting read may read. */
   get #nextBytes(): number {
     return this.#waiting.length > 1 ? STRETCH_BYTES : this.#waiting[0]!.wantedBytes;
   }

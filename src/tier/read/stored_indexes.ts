@@ -1,4 +1,4 @@
-/** Reads the manifests and the indexes of a partition's stored segments, and keeps the last ones. */
+/** Reads the manifests and the indexes of a partition's stored segments, and caches the most recent ones. */
 
 import { DecodeError } from "../../core/errors.ts";
 import type { Long } from "../../core/bytes/long.ts";
@@ -36,7 +36,7 @@ export interface StoredIndexesParts {
 
 export class StoredIndexes {
   readonly #parts: StoredIndexesParts;
-  /** The offset index that was used last: readers go on in the same segment. */
+  /** The most recently used offset index: readers continue in the same segment. */
   #offsets: { readonly id: string; readonly offsets: OffsetIndex } | null = null;
   readonly #ranges = new Map<string, IndexRanges>();
   readonly #aborted = new Map<string, TxnIndex>();
@@ -45,7 +45,7 @@ export class StoredIndexes {
     this.#parts = parts;
   }
 
-  /** Forgets everything, because it may have been built again. */
+  /** Clears the cache, because the objects may have been rebuilt. */
   clear(): void {
     this.#offsets = null;
     this.#ranges.clear();
@@ -88,7 +88,7 @@ export class StoredIndexes {
     });
   }
 
-  /** Runs a task with the key of one of a segment's objects, and reports when that is missing or damaged. */
+  /** Runs a task with the key of one of a segment's objects, and reports when that object is missing or corrupt. */
   async watched<T>(segment: SegmentEntry, part: SegmentPart, task: (key: string) => Promise<T>): Promise<T> {
     const key = segmentKey(this.#parts.partition, segment.baseOffset, segment.id);
     try {
@@ -117,7 +117,7 @@ export class StoredIndexes {
         return null;
       });
       if (first !== null) return first;
-      // No cache has the whole object, and its length tells a short object from a failed request.
+      // No cache has the whole object, and its length distinguishes a truncated object from a failed request.
       const bytes = (await store.get(key)).subarray(position, position + byteLength);
       const second = bytes.length === byteLength ? verified(bytes) : null;
       if (second === null) throw new DamagedObjectError(key, `${part} index`);

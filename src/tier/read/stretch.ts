@@ -1,10 +1,10 @@
-/** A stretch of a partition's stored records in memory: whole batches that were checked, one behind the other. */
+/** A stretch of a partition's stored records in memory: consecutive, complete batches that were verified. */
 
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
 import { OffsetIndex } from "../../log/segments/offset_index.ts";
 import { BatchCursor, BatchView } from "../../records/batch.ts";
 
-/** How far apart the batches are, in bytes, that are found at once. */
+/** The distance between indexed batches, in bytes. */
 const INDEX_INTERVAL_BYTES = 4096;
 
 /** Where a stretch lies. */
@@ -12,7 +12,7 @@ export interface StretchPlace {
   readonly from: number;
   /** The offset behind it. */
   readonly to: number;
-  /** The key of its segment, and where the next stretch begins there. */
+  /** The key of the stretch's segment, and the position in it where the next stretch begins. */
   readonly segmentKey: string;
   readonly endPosition: number;
 }
@@ -34,7 +34,7 @@ export class Stretch implements StretchPlace {
     this.endPosition = place.endPosition;
     this.bytes = bytes;
     this.#aborted = aborted;
-    // Batches before `from` come along: those that were given up, or are in force in another segment.
+    // The bytes include batches before `from`, which were deleted or are in force in another segment.
     this.#index = new OffsetIndex(bytes.length === 0 ? place.from : new BatchView(bytes).baseOffset);
     let indexedAt = 0;
     const cursor = new BatchCursor(bytes);
@@ -49,7 +49,7 @@ export class Stretch implements StretchPlace {
     return this.from <= offset && offset < this.to;
   }
 
-  /** Where records are, from `offset` on; null when compaction has left none here. */
+  /** The next offset with records, from `offset` on; null when compaction has left none here. */
   nextRecords(offset: number): number | null {
     const cursor = new BatchCursor(this.bytes, this.#index.positionFor(offset));
     while (cursor.next()) {
@@ -59,8 +59,8 @@ export class Stretch implements StretchPlace {
   }
 
   /**
-   * Whole batches of at most `maxBytes` from the one that holds `offset` on; of a larger one all if `minOneBatch`. None
-   * begins at `endOffset` or behind it.
+   * Whole batches of at most `maxBytes`, starting with the batch that holds `offset`. With `minOneBatch`, a larger
+   * first batch is returned whole. No batch begins at or after `endOffset`.
    */
   batchesFrom(
     offset: number,

@@ -13,17 +13,17 @@ import { indexOfOffset, type SegmentInForce } from "../catalogue/segments_in_for
 import { StoredIndexes, type StoredIndexesParts } from "./stored_indexes.ts";
 import { Stretch, type StretchPlace } from "./stretch.ts";
 
-/** How much is read at once, more or less. A batch that is larger is read whole. */
+/** The approximate size of one read. A larger batch is read whole. */
 export const STRETCH_BYTES = 2 * 1024 * 1024;
 /**
- * The same for a reader that goes on: a bucket takes as long to begin with little as with much. Memory for more than
- * this is new each time, and others would wait for it: copying 8 MiB took 5 ms, and 2 MiB 0.15 ms.
+ * The read size for a sequential reader: a bucket's latency is the same for small and large reads. Larger reads need
+ * newly allocated memory each time, and other work would wait for that: copying 8 MiB took 5 ms, and 2 MiB 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
 
 export interface StretchLoaderParts extends StoredIndexesParts {
   readonly log: () => PartitionLog;
-  /** Rejects with StoreError when the store does not tell. */
+  /** Rejects with StoreError when the store does not provide them. */
   readonly inForce: () => Promise<readonly SegmentInForce[]>;
 }
 
@@ -44,8 +44,8 @@ export class StretchLoader {
   }
 
   /**
-   * The stretch of about `byteLength` that holds `offset`; `before` is the one that ends there, if it is known. Throws
-   * StoreError.
+   * The stretch of about `byteLength` that holds `offset`; `before` is the stretch that ends at `offset`, if known.
+   * Throws StoreError.
    */
   async load(offset: number, before: StretchPlace | undefined, byteLength = STRETCH_BYTES): Promise<Stretch> {
     const inForce = await this.#parts.inForce();
@@ -54,7 +54,7 @@ export class StretchLoader {
     if (found === undefined) throw new StoreError(`read ${this.#name}: offset ${offset} is not stored`);
     const segmentKey = this.#keyOf(found.segment);
     if (found.segment.isEncoded) await this.indexes.rangesOf(found.segment);
-    // Compaction may have left nothing of it.
+    // Compaction may have left the segment empty.
     if (found.segment.sizeBytes === 0) {
       return new Stretch({ ...found, segmentKey, endPosition: 0 }, new Uint8Array(0), []);
     }
@@ -68,11 +68,11 @@ export class StretchLoader {
         return { bytes, ...await this.#checked(bytes, found, { position, offset }) };
       });
       position += length;
-      // Behind its last batch a segment may have offsets without records.
+      // After its last batch, a segment may have offsets without records.
       const isLast = position >= found.segment.sizeBytes;
       if (to <= offset && !isLast) continue;
       const place = {
-        // What lies before is in force in another segment, where it may have other records.
+        // Earlier offsets are in force in another segment, which may have different records for them.
         from: Math.max(found.from, Math.min(from, offset)),
         to: isLast ? found.to : to,
         segmentKey,
@@ -101,7 +101,7 @@ export class StretchLoader {
     return size <= bytes.length || checkFrame(bytes, 0, remaining) !== null ? bytes : await get(size);
   }
 
-  /** Others go first: a consumer that catches up would keep the loop busy, and a processor. */
+  /** Other work goes first: a consumer that catches up would keep the event loop and a processor busy. */
   async #checked(bytes: Uint8Array, segment: SegmentInForce, place: ReadPlace) {
     const { context: loop } = this.#parts.log();
     const background = { ...loop, clients: this.#clients ??= new RecentClients(loop.activity) };
@@ -119,7 +119,7 @@ export class StretchLoader {
       if (batch.baseOffset >= to) break;
       const isLast = position + length + batch.sizeBytes === segment.sizeBytes;
       const fault = verifyBatch(bytes, length) ?? strangeness(batch, { segment, isLast });
-      // The sound batches before and behind a damaged one can be read.
+      // The valid batches before and after a corrupt batch are still readable.
       if (fault !== null && length > 0 && nextOffset > offset) break;
       if (fault !== null && batch.lastOffset < offset && !isLast) {
         return { from: offset, to: offset, length: length + batch.sizeBytes };
@@ -134,26 +134,27 @@ export class StretchLoader {
   }
 
   /**
-   * The aborted transactions with records in a stretch, in the order of their ends. Its segment names those that were
-   * aborted before it was copied; in segments of Kafka each is named where its marker lies, perhaps much later.
+   * The aborted transactions with records in a stretch, in the order of their ends. The stretch's segment lists those
+   * that were aborted before it was copied. Kafka lists each transaction in the segment that holds its marker, perhaps
+   * much later.
    */
   async #abortedIn(parts: readonly SegmentInForce[], place: StretchPlace): Promise<TxnIndexEntry[]> {
-    /** By their markers: the first to name a transaction knows best where it began. */
+    /** Keyed by marker: the first source that lists a transaction knows best where it began. */
     const found = new Map<number, TxnIndexEntry>();
     for await (const entry of this.#abortedFrom(parts, place)) {
       if (entry.firstOffset < place.to && !found.has(entry.lastOffset)) found.set(entry.lastOffset, entry);
-      // Transactions that end later began behind the last stable offset of that time.
+      // Transactions that end later began after the last stable offset of that time.
       if (entry.lastStableOffset >= place.to) break;
     }
     return [...found.values()].sort((one, two) => one.lastOffset - two.lastOffset);
   }
 
-  /** What the segment of a stretch names, then the segments behind it, then the log. */
+  /** The aborted transactions listed by the stretch's segment, then by the later segments, then by the log. */
   async *#abortedFrom(
     parts: readonly SegmentInForce[],
     { from, to }: StretchPlace,
   ): AsyncGenerator<TxnIndexEntry> {
-    // The log is asked first: while the store answers, it may give up what it has.
+    // Query the log first: while the store responds, the log may delete its segments.
     const log = this.#parts.log();
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {
@@ -171,14 +172,14 @@ export class StretchLoader {
 }
 
 /**
- * Where a read from `position` on ends. The places are the same for all readers, wherever they began, so that they soon
- * ask for the same ranges, which are kept by their names.
+ * Where a read from `position` on ends. The boundaries are the same for all readers, wherever they began, so that they
+ * soon request the same ranges, which are cached by name.
  */
 function endOfRead(position: number, byteLength: number): number {
   return (Math.floor((position + STRETCH_BYTES / 2) / byteLength) + 1) * byteLength;
 }
 
-/** Why a sound batch is not one of this segment; null when it may be. */
+/** Why a valid batch does not belong to this segment; null when it may belong. */
 function strangeness(
   { lastOffset, crc }: BatchView,
   { segment, isLast }: { readonly segment: SegmentEntry; readonly isLast: boolean },

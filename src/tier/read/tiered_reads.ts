@@ -1,6 +1,6 @@
 /**
- * Reads of one partition's stored records. They never wait for the store: records that are not in memory are "coming",
- * are loaded in the background, and a callback tells when they are there. The next stretch is read ahead.
+ * Reads of one partition's stored records. A read never waits for the store: records that are not in memory are
+ * "coming". They are loaded in the background, and a callback reports their arrival. The next stretch is read ahead.
  */
 
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
@@ -10,11 +10,13 @@ import type { HeldStretch, ReadMemory } from "./read_memory.ts";
 import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
 
-/** "on-disk" when what is left of the records from an offset on begins where the log on the disk does. */
+/** "on-disk" when the remaining records from an offset on begin at the start of the local log. */
 export type TieredRead = TieredBatches | "coming" | "failed" | "on-disk";
 
 export interface TieredBatches {
-  /** Whole batches; none when the first is larger than asked for. They may change once {@link release} is called. */
+  /**
+   * Whole batches; none when the first is larger than requested. The bytes may change once {@link release} is called.
+   */
   readonly bytes: Uint8Array;
   /** To be called once. */
   readonly release: () => void;
@@ -26,16 +28,16 @@ export interface TieredReadsParts {
   readonly memory: ReadMemory;
   readonly clock: Clock;
   /**
-   * Where the log on the disk begins. It tells the rest, because it knows what is replicated: the store may have more
-   * than a new leader knows to be committed.
+   * Where the local log begins. The log serves later records, because it knows what is replicated: the store may have
+   * more than a new leader knows to be committed.
    */
   readonly endOffset: () => number;
-  /** A stretch has come, or could not be read. */
+  /** Called when a stretch has arrived, or could not be read. */
   readonly onCome: () => void;
   readonly onFailed: (error: StoreError) => void;
 }
 
-/** How long a failure is told before the store is asked again. */
+/** How long a failure is reported before the store is tried again. */
 const RETRY_MS = 1_000;
 
 /** Reads from the store since the broker became the partition's leader. */
@@ -48,7 +50,7 @@ export interface ReadCounts {
 export class TieredReads {
   readonly #parts: TieredReadsParts;
   #held: readonly HeldStretch[] = [];
-  /** The offsets of reads under way, or about to be. */
+  /** The offsets of reads that are in progress or about to start. */
   readonly #coming = new Set<number>();
   #failedUntilMs = -Infinity;
   #isClosed = false;
@@ -82,7 +84,7 @@ export class TieredReads {
     const isAtEnd = bytes.byteOffset + bytes.length === stretch.bytes.byteOffset + stretch.bytes.length;
     if (isAtEnd || stretch.to > endOffset) held.isRead = true;
     const { memory } = this.#parts;
-    // Once it is read, others may have its place.
+    // Once the stretch is read, other stretches may take its place.
     const release = memory.lend(held);
     memory.use(held);
     const next = this.#nextRecords(stretch.to);
@@ -94,7 +96,7 @@ export class TieredReads {
   async stretchAt(offset: number): Promise<Stretch> {
     const held = this.#find(offset);
     if (held === undefined) return await this.#load(offset);
-    // Nobody says when its bytes are not needed any more.
+    // No caller reports when the stretch's bytes are no longer needed.
     this.#parts.memory.lend(held);
     return held.stretch;
   }
@@ -109,7 +111,9 @@ export class TieredReads {
     this.clear();
   }
 
-  /** Where the next records are, as far as stretches in memory tell: a topic may have been compacted before. */
+  /**
+   * The offset of the next records, according to the stretches in memory: the topic may have been compacted earlier.
+   */
   #nextRecords(offset: number): number {
     const stretch = this.#find(offset)?.stretch;
     return stretch === undefined ? offset : stretch.nextRecords(offset) ?? this.#nextRecords(stretch.to);
@@ -152,7 +156,7 @@ export class TieredReads {
     }
   }
 
-  /** The stretch that ends where one begins. */
+  /** The stretch that ends at `offset`. */
   #before(offset: number): Stretch | undefined {
     return this.#held.find(({ stretch }) => stretch.to === offset)?.stretch;
   }

@@ -1,6 +1,6 @@
 /**
- * Records an operator's decision to do without missing records. A segment without batches takes their place, like one
- * that compaction has emptied, so every reader of the store steps over them.
+ * Records an operator's decision to accept the loss of missing records. A segment without batches takes their place,
+ * like a segment that compaction has emptied, so every reader of the store skips them.
  */
 
 import type { NodeId } from "../../core/ids.ts";

@@ -1,4 +1,4 @@
-/** Reads all batches of a stored segment, and collects what its manifest and its indexes say. */
+/** Reads all batches of a stored segment, and collects the data for its manifest and its indexes. */
 
 import { type Long, toNumber } from "../../core/bytes/long.ts";
 import { type Loop, runSteps } from "../../core/work/runner.ts";
@@ -21,7 +21,7 @@ const INDEX_INTERVAL_BYTES = 4096;
 export interface SurveyedSegment {
   /** Without suffix. */
   readonly key: string;
-  /** The size of the batches by the manifest; without one, the size of their object. */
+  /** The size of the batches according to the manifest; without a manifest, the size of their object. */
   readonly sizeBytes: number;
   /** Whether its manifest was read just before. */
   readonly hasManifest: boolean;
@@ -47,8 +47,8 @@ export class BatchSurvey {
   }
 
   /**
-   * Surveys a segment. Throws {@link DamagedObjectError} unless it consists of sound
-   * batches, and StoreError.
+   * Surveys a segment. Throws {@link DamagedObjectError} unless the segment consists of valid batches. Also throws
+   * StoreError.
    */
   static async of(
     store: ObjectStore,
@@ -100,7 +100,7 @@ export class BatchSurvey {
     this.#nextOffset = batch.nextOffset;
   }
 
-  /** Ends the open transaction of a control batch, which may lie behind the segment. */
+  /** Ends the open transaction of a control batch, which may come after the segment. */
   takeMarker(batch: BatchView): void {
     const { producerId, lastOffset } = batch;
     const [marker, firstOffset] = [endTxnMarkerOf(batch), this.open.get(producerId)];

@@ -56,7 +56,8 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     ...segment,
     ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
   };
-  // One of the two is unusable until the last request. So no reader combines an old one with a new one.
+  // The indexes or the manifest stay unusable until the last request, so no reader combines an old object with a new
+  // one.
   await store.put(key + INDEXES, stored === undefined ? indexes : contentOf(new Uint8Array(0)));
   await store.put(key + MANIFEST, contentOf(encodeManifest(partition, repaired)));
   if (stored !== undefined) await store.put(key + INDEXES, indexes);

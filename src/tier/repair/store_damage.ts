@@ -1,4 +1,4 @@
-/** The damage of a partition in its store: repairs what can be built again, and names the rest. */
+/** The damage of a partition in its store: repairs the objects that can be rebuilt, and reports the rest. */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -43,7 +43,10 @@ export class StoreDamage {
     return isNew;
   }
 
-  /** Forgets the faults, because somebody may have put good copies in their place. Reads find the others again. */
+  /**
+   * Forgets the faults, because somebody may have replaced the objects with good copies. Reads find the remaining
+   * faults again.
+   */
   clear(): void {
     this.#faults.clear();
     this.#unusable.clear();

@@ -1,7 +1,7 @@
 /**
- * Chooses the source of the credentials for S3 and MSK, in this order: the configs, a web identity, the profile, the container
- * and the instance. AWS's providers then get them. Their own chain is not used: it goes on to the next source when one
- * fails, and that one may belong to somebody else.
+ * Chooses the source of the credentials for S3 and MSK, in this order: the configs, a web identity, the profile, the
+ * container and the instance. AWS's providers then get the credentials. AWS's own provider chain is not used: it tries
+ * the next source when one fails, and that source may belong to somebody else.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -21,18 +21,18 @@ import { StoreError } from "../store/object_store.ts";
 import { DEFAULT_PROFILE, type Profile, profileIn } from "./profile.ts";
 import { TemporaryCredentials } from "./temporary_credentials.ts";
 
-/** The limit for any source; `credential_process` has none of its own. */
+/** The timeout for any source; `credential_process` has none of its own. */
 const SOURCE_TIMEOUT_MS = 30_000;
 
 export interface CredentialSources extends ProfileFiles {
-  /** Null where another source has them. */
+  /** Null when the credentials come from another source. */
   readonly given: AwsCredentials | null;
   /** A role that is assumed with the token in a file (EKS). */
   readonly webIdentity:
     | { readonly roleArn: string; readonly tokenFile: string; readonly sessionName: string }
     | null;
   readonly tokenService: TokenService;
-  /** Null for the one that is called default. */
+  /** Null for the default profile. */
   readonly profile: string | null;
   /** The token in `tokenFile`, which is renewed, takes precedence over `token`. */
   readonly container: ContainerEndpoint & { readonly tokenFile: string | null } | null;
@@ -43,7 +43,7 @@ export interface CredentialSources extends ProfileFiles {
 interface FinderParts extends Pick<Platform, "disk" | "clock" | "timers"> {
   readonly aws: AwsProviders;
   readonly logger: Pick<Logger, "warn"> | null;
-  /** What errors say that the credentials are for; remote storage by default. */
+  /** The purpose of the credentials, for error messages; remote storage by default. */
   readonly purpose?: string;
 }
 
@@ -68,7 +68,7 @@ export class CredentialFinder {
     return await this.#cached.credentials.get();
   }
 
-  /** The store says that they have expired. Returns whether the next try may have others. */
+  /** Called when the store reports expired credentials. Returns whether a retry may get different ones. */
   renew(): boolean {
     this.#cached?.credentials.forget();
     return this.#sources.given === null;
@@ -156,7 +156,7 @@ export class CredentialFinder {
     return [this.#sources.credentialsFile, this.#sources.configFile].filter((file) => file !== null);
   }
 
-  /** The providers take a file that they cannot read or parse for an empty one, so it is refused here. */
+  /** The providers treat a file that they cannot read or parse as empty, so such a file is rejected here. */
   #readProfileFiles(): string {
     return this.#profileFiles.filter((file) => this.#parts.disk.exists(file)).map((file) => {
       const text = this.#read(file);

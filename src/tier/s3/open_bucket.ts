@@ -1,4 +1,4 @@
-/** From configs to the store in a bucket. */
+/** Opens the store in a bucket from configs. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -12,7 +12,7 @@ import { S3Store } from "./s3_store.ts";
 export interface BucketSettings {
   /** `s3://BUCKET/PREFIX`. */
   readonly url: string;
-  /** Null for that of the profile, or else Amazon's default; the same holds for `endpoint`. */
+  /** Null means the profile's region, or else Amazon's default; `endpoint` works the same way. */
   readonly region: string | null;
   readonly endpoint: string | null;
   readonly isPathStyle: boolean;
@@ -22,7 +22,7 @@ export interface BucketSettings {
 export function openBucket(settings: BucketSettings, platform: Platform, { authorities, logger }: {
   /** Certificates in PEM that are trusted beside those of the runtime. */
   readonly authorities: string | null;
-  /** Null for those who only read: they do not look for unfinished uploads. */
+  /** Null for read-only callers: they do not look for unfinished uploads. */
   readonly logger: Pick<Logger, "warn"> | null;
 }): S3Store {
   const { http, aws, clock } = platform;

@@ -9,7 +9,7 @@ const SOURCE_SETTING =
   /^(aws_access_key_id|role_arn|source_profile|web_identity_token_file|login_session|credential_|sso_)/;
 
 export interface Profile {
-  /** The name by which the providers know it. */
+  /** The name by which the providers know the profile. */
   readonly name: string;
   readonly hasSource: boolean;
   /** The `credential_source` at the end of its chain of roles. */

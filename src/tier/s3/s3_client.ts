@@ -1,6 +1,6 @@
 /**
- * Sends requests to S3 or a compatible service, and retries those that a busy service refused. When it refuses a
- * request for a wrong region or time, or for expired credentials, the next try has the right ones.
+ * Sends requests to S3 or a compatible service, and retries those that a busy service rejected. When the service
+ * rejects a request for a wrong region, a wrong time or expired credentials, the retry uses corrected values.
  */
 
 import { createHash } from "node:crypto";
@@ -38,9 +38,9 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array<ArrayBuffer>;
-  /** The most that the answer may hold; 64 MiB unless told. */
+  /** The maximum size of the response; 64 MiB by default. */
   readonly maxBytes?: number;
-  /** Memory for the answer, as much as it will have; it may come in other memory all the same. */
+  /** A buffer of the exact size of the response; the response may still arrive in another buffer. */
   readonly into?: Uint8Array | undefined;
   /** Lower limits than {@link TRIES} and {@link TIMEOUT_MS}. */
   readonly tries?: number;
@@ -50,34 +50,37 @@ export interface S3Request {
 export interface S3Answer {
   readonly body: Uint8Array;
   readonly etag: string | null;
-  /** Which part of the object it is; null when it is all of it. */
+  /** The range of the object that the response holds; null for the whole object. */
   readonly range: string | null;
 }
 
-/** How often a request is sent at most, and how long it may take each time, in milliseconds. */
+/** The maximum number of attempts for a request, and the timeout of each attempt, in milliseconds. */
 const TRIES = 5;
 const TIMEOUT_MS = 60_000;
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The limit for the body of an error response. */
 const MAX_REFUSAL_BYTES = 64 * 1024;
-/** Refusals that may pass, beside those of a status that says so. With BadDigest the body has changed on the way. */
+/**
+ * Error codes that are retriable, in addition to the retriable statuses. BadDigest means that the body changed in
+ * transit.
+ */
 const RETRIABLE_CODES: ReadonlySet<string> = new Set([
   "RequestTimeout",
   "OperationAborted",
   "BadDigest",
   "IncompleteBody",
 ]);
-/** The statuses of refusals for a wrong region. */
+/** The statuses with which a service rejects a request for a wrong region. */
 const WRONG_REGION: ReadonlySet<number> = new Set([301, 307, 400]);
 const CREDENTIALS_ENDED: ReadonlySet<string> = new Set([
   "ExpiredToken",
   "InvalidToken",
   "TokenRefreshRequired",
 ]);
-/** Clocks that are closer than this are the same to a service. */
+/** A service ignores clock skew below this. */
 const SKEW_MS = 60_000;
 const BACKOFF = { firstMs: 200, maxMs: 5_000 };
-/** The least pause after status 429: R2 and Google Cloud Storage take one write to a key a second. */
+/** The minimum back-off after status 429: R2 and Google Cloud Storage accept one write per key per second. */
 const THROTTLED_MS = 1_000;
 /** How much is hashed in one turn of the event loop; it takes about half a millisecond. */
 const HASH_STEP_BYTES = 256 * 1024;
@@ -99,7 +102,7 @@ export class S3Client {
     this.#options = options;
   }
 
-  /** Resolves when the whole answer is there. Throws StoreError. */
+  /** Resolves when the whole response has arrived. Throws StoreError. */
   async send(request: S3Request): Promise<S3Answer> {
     const { timers, random } = this.#options;
     const { body, tries = TRIES } = request;
@@ -113,7 +116,7 @@ export class S3Client {
     }
   }
 
-  /** The same for an answer in XML. */
+  /** Sends a request whose response is XML. */
   async text(request: S3Request): Promise<string> {
     return new TextDecoder().decode((await this.send(request)).body);
   }
@@ -179,7 +182,8 @@ export class S3Client {
     url.search = encodeQuery(Object.entries(query));
     const request = { method, url, headers, hasBody: body !== undefined };
     const signed = signedHeaders(request, { credentials, region, nowMs: clock.wallMs() + aheadMs });
-    // A proxy must neither compress ranges nor answer from its cache. Proxies change these headers: they are not signed.
+    // A proxy must neither compress ranges nor respond from its cache. Proxies change these headers, so they are not
+    // signed.
     const fresh = method === "GET" ? { "cache-control": "no-cache" } : {};
     return new Request(url, {
       ...{ method, body: body ?? null },
@@ -188,8 +192,8 @@ export class S3Client {
   }
 
   /**
-   * What a service says in XML when it does not do something. Only its code tells that an object is missing: a proxy
-   * may answer 404 for a service that it does not reach.
+   * Parses the XML error response of a service. Only its error code proves that an object is missing: a proxy may
+   * return 404 for a service that it cannot reach.
    */
   #refused(what: string, { status, headers, text, place }: Refusal): Failure {
     // Google Cloud Storage gives the reason in Details.
@@ -211,14 +215,14 @@ export class S3Client {
     };
   }
 
-  /** Whether the bucket is in another region than the request was for. */
+  /** Whether the bucket is in a different region than the request was for. */
   #isElsewhere(region: string | undefined, place: Place): boolean {
     if (region === undefined || region === place.region || !/^[a-z0-9-]+$/.test(region)) return false;
     this.#place = { ...this.#place!, region };
     return true;
   }
 
-  /** Whether the service has another time than the request. */
+  /** Whether the service's time differs from the time of the request. */
   #isLater(date: string | null, place: Place): boolean {
     const aheadMs = Date.parse(date ?? "") - this.#options.clock.wallMs();
     if (Number.isNaN(aheadMs) || Math.abs(aheadMs - place.aheadMs) < SKEW_MS) return false;
@@ -256,7 +260,7 @@ interface Failure {
   readonly error: StoreError;
   /** Whether the next try may succeed. */
   readonly isRetriable: boolean;
-  /** The least pause before it. */
+  /** The minimum back-off before the retry. */
   readonly pauseMs?: number;
 }
 

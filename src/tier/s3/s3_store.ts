@@ -17,7 +17,7 @@ import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
  * parts.
  */
 const PART_BYTES = 8 * 1024 * 1024;
-/** Stands between the key of an object that is not complete and the id of its upload. */
+/** Separates the key of an incomplete object from the id of its upload. */
 const UPLOAD = "?uploadId=";
 /** How many objects are removed at the same time. */
 const PARALLEL_REMOVALS = 16;
@@ -72,7 +72,7 @@ export class S3Store implements ObjectStore {
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = new TextEncoder().encode(xml);
       const completed = await this.#client.text({ method: "POST", key, query: { uploadId }, body });
-      // The service may begin to answer before it knows whether it succeeds.
+      // The service may begin its response before it knows whether the request succeeds.
       if (!isAnswer(completed, "CompleteMultipartUploadResult")) {
         const [code = "the response does not confirm that the upload is complete"] = elementsIn(
           completed,
@@ -82,7 +82,7 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // MinIO and R2 forget an upload that is complete, even if that answer was lost. A new upload helps.
+      // MinIO and R2 forget a completed upload, even if the response was lost. A new upload helps.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }
@@ -150,7 +150,7 @@ export class S3Store implements ObjectStore {
     let position = {};
     do {
       const page = await this.#client.text({ method: "GET", key: "", query: { ...query, ...position } });
-      // Older releases of Ceph answer with version 1 of the listing, which goes on from a marker.
+      // Older releases of Ceph respond with version 1 of the listing, which continues from a marker.
       const [token] = elementsIn(page, "NextContinuationToken");
       const following = token ?? elementsIn(page, "NextMarker")[0];
       position = { [token === undefined ? "marker" : "continuation-token"]: following };

@@ -7,7 +7,7 @@ import type { AwsCredentials } from "../../platform/aws.ts";
 
 export interface SignedRequest {
   readonly method: string;
-  /** Whose path and query are encoded as {@link encodeKey} does it. */
+  /** Its path and query must be encoded as by {@link encodeKey}. */
   readonly url: URL;
   /** All of them are signed; names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
@@ -87,7 +87,7 @@ function signerOf(service: string, { credentials, region, nowMs }: SigningOption
   return { time, credential: [credentials.accessKeyId, ...scope].join("/"), sign };
 }
 
-/** A key as it stands in the path of a URL. */
+/** A key as it appears in the path of a URL. */
 export function encodeKey(key: string): string {
   return key.split("/").map(encodePart).join("/");
 }

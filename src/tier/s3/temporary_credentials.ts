@@ -1,13 +1,16 @@
-/** Caches credentials. They are renewed before they expire, and requests go on with the old ones meanwhile. */
+/** Caches credentials. They are renewed before they expire, and requests use the old ones meanwhile. */
 
 import type { Logger } from "../../core/logger.ts";
 import type { AwsCredentials, IssuedCredentials } from "../../platform/aws.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { StoreError } from "../store/object_store.ts";
 
-/** How long before their end they are renewed, or a quarter of their life if that is less. */
+/** Credentials are renewed this long before they expire, or a quarter of their lifetime if that is shorter. */
 const RENEW_MS = 5 * 60_000;
-/** Between two tries to renew them; also how long those are used that have ended already, as a service may hand out. */
+/**
+ * The interval between two renewal attempts. Also how long credentials are used if a service returns them already
+ * expired.
+ */
 const RETRY_MS = 10_000;
 
 export class TemporaryCredentials {
@@ -56,7 +59,7 @@ export class TemporaryCredentials {
     return this.#credentials = { accessKeyId, secretAccessKey, sessionToken };
   }
 
-  /** Has the next request ask for others. */
+  /** Makes the next request fetch new credentials. */
   forget(): void {
     this.#credentials = null;
   }

@@ -11,7 +11,7 @@ import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
 
 /** Reads of stored records wait for the listing, so it gets one short try. */
 const LISTING = { tries: 1, timeoutMs: 5_000 };
-/** How long no uploads are listed after a failure. */
+/** How long the listing of uploads is paused after a failure. */
 const PAUSE_MS = 3_600_000;
 
 export interface HousekeepingParts {
@@ -57,7 +57,7 @@ export class UnfinishedUploads {
     try {
       await this.#client.send({ method: "DELETE", key, query: { uploadId } });
     } catch (error) {
-      // A rule of the bucket, or an earlier request whose answer was lost, may have removed it.
+      // A rule of the bucket, or an earlier request whose response was lost, may have removed the upload.
       if (!(error instanceof StoreError && error.isMissing)) this.#pause("abort", error);
     }
   }

@@ -1,4 +1,4 @@
-/** Reads answers of S3, which have no attributes that matter and little markup. */
+/** Parses responses of S3, which have little markup and no attributes that matter. */
 
 /** The texts of all elements of that name. */
 export function elementsIn(xml: string, name: string): string[] {
@@ -12,7 +12,7 @@ export function sectionsIn(xml: string, name: string): string[] {
   );
 }
 
-/** Whether it is such an answer, to its end: what else comes with status 200, a proxy may have written. */
+/** Whether the XML is a complete response with this root. Any other body with status 200 may come from a proxy. */
 export function isAnswer(xml: string, root: string): boolean {
   return new RegExp(`<${root}[\\s>]`).test(xml) && xml.trimEnd().endsWith(`</${root}>`);
 }

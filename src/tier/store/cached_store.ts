@@ -6,17 +6,17 @@ import type { ObjectRange, ObjectStore } from "./object_store.ts";
 import type { ReadCache } from "./read_cache.ts";
 import { StoreLayer } from "./store_layer.ts";
 
-/** What is larger comes in several answers at the same time: a bucket sends each at a pace of its own. */
+/** Larger ranges are read with several parallel requests, because a bucket sends each response at its own rate. */
 const ANSWER_BYTES = 2 * 1024 * 1024;
 
 export interface CachedStoreParts {
   readonly store: ObjectStore;
-  /** Of the batches; null where the store is as near as the cache. */
+  /** The cache of batches; null when the store is as near as the cache. */
   readonly batches: ReadCache | null;
   readonly indexes: ReadCache;
-  /** Whose memory ranges of batches are in. It is used again once the caller, too, has given it back. */
+  /** The buffers that hold ranges of batches. A buffer is reused once the caller has released it, too. */
   readonly buffers: ReadBuffers;
-  /** So many bytes of batches came from the store. */
+  /** Called with the number of batch bytes that were read from the store. */
   readonly onRead: (bytes: number) => void;
 }
 
@@ -43,7 +43,7 @@ export class CachedStore extends StoreLayer {
 
   async #batches(key: string, range: ObjectRange): Promise<Uint8Array> {
     const { store, batches, buffers, onRead } = this.#parts;
-    // When anything fails, something may still be written there later: then nobody gets this memory again.
+    // After a failure, a late write may still reach this buffer, so the buffer is then never reused.
     const into = buffers.acquire(range.byteLength);
     const name = nameOf(key, range);
     const known = await batches?.get(name, into) ?? null;

@@ -14,13 +14,13 @@ import {
 
 /** How much is copied at once. */
 const PIECE_BYTES = 1024 * 1024;
-/** How much is written between two syncs: others wait for one. */
+/** How much is written between two syncs: other work has to wait for a sync. */
 const SYNC_BYTES = 32 * PIECE_BYTES;
 
 export class FolderStore implements ObjectStore {
   readonly #mount: Mount;
   readonly #folder: string;
-  /** Ends the name of a file that is being written. */
+  /** The name suffix of a file that is being written. */
   readonly #unfinished: string;
 
   /** Processes that may write the same key at the same time need different values of `writerId`. */
@@ -82,7 +82,7 @@ export class FolderStore implements ObjectStore {
   }
 
   async #walk(prefix: string, found: StoredObject[], after: string): Promise<void> {
-    // A name may be that of a directory, whose keys go on behind a slash.
+    // A name may be a directory, whose keys continue after a slash.
     const isWanted = (name: string) => `${prefix}${name}/\uffff` > after;
     for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)), isWanted)) {
       const key = prefix + entry.name;

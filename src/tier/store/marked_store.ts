@@ -1,8 +1,8 @@
 /**
- * A store with the mark of this cluster: an empty object that is named after it. A folder whose disk is not mounted
- * looks empty, and so does another bucket after its URL was changed. Then stored records would count as gone, and the
- * disk would give up what was copied to the wrong place. So a node notes where the mark was, and refuses a store
- * without it. So does a new node of a cluster whose other nodes have found the mark.
+ * A store with the mark of this cluster: an empty object that is named after the cluster. A folder whose disk is not
+ * mounted looks empty, and so does a different bucket after a change of the URL. Stored records would then count as
+ * gone, and the disk would delete segments that were copied to the wrong place. So a node records where the mark was,
+ * and rejects a store without it. A new node does the same if other nodes of its cluster have found the mark.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -21,7 +21,7 @@ import type { StoreNote } from "./store_note.ts";
 
 /** The folder of the marks. Other objects there have the name of a mark, a dot and a suffix. */
 export const CLUSTERS = "clusters/";
-/** Stands for clusters that leave no mark: those of Kafka, whose plugin lets them share a bucket. */
+/** Stands for clusters that leave no mark: Kafka clusters, whose plugin lets them share a bucket. */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
 
 /** The ids of the clusters that use a store. Throws StoreError. */
@@ -64,7 +64,7 @@ export class MarkedStore extends StoreLayer {
     return this.#checked(`store ${key}`, () => super.put(key, content));
   }
 
-  /** An object is only missing from a store that has the mark. */
+  /** An object counts as missing only if the store has the mark. */
   override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
     if (!this.#isFound) await this.#check(`read ${key}`);
     try {
@@ -94,7 +94,7 @@ export class MarkedStore extends StoreLayer {
   async #check(action: string): Promise<void> {
     if (this.#isFound && !this.#isFolder) return;
     try {
-      // Only one leaves a mark: it looks first whether others have stored something.
+      // Only one call at a time may write the mark, because it first checks whether others have stored something.
       if (this.#isFound) await this.#findMark();
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Where closed segments go: a flat space of objects, such as a bucket. An object appears whole or not at all, and is
- * never changed, only replaced. All failures are {@link StoreError}; callers try again, so a store need not.
+ * The destination of closed segments: a flat space of objects, such as a bucket. An object appears whole or not at all,
+ * and is never changed, only replaced. All failures are {@link StoreError}; callers retry, so a store need not.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -17,7 +17,7 @@ export class StoreError extends Error {
   }
 }
 
-/** An object has other bytes than were stored. */
+/** An object's bytes differ from those that were stored. */
 export class DamagedObjectError extends StoreError {
   constructor(key: string, what: string) {
     super(`read ${key}: the object is damaged: ${what}`);
@@ -47,7 +47,7 @@ export interface ObjectRange {
 }
 
 export interface ListOptions {
-  /** Only complete objects are wanted, and only those whose keys sort behind this one. A store may list more. */
+  /** Requests only complete objects whose keys sort after this key. A store may list more. */
   readonly after?: string;
 }
 
@@ -55,8 +55,8 @@ export interface ObjectStore {
   /** Stores an object; resolves when it is durable. */
   put(key: string, content: ObjectContent): Promise<void>;
   /**
-   * The bytes of a range, or of the whole object, as many as asked for. A store may put those of a range `into` the
-   * memory that is given, which is as long as the range, and returns it then.
+   * Exactly the requested bytes of a range, or the whole object. For a range, a store may write the bytes to `into`,
+   * which is as long as the range, and then returns `into`.
    */
   get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
   /** The objects whose keys begin with `prefix`, which ends with a slash. */
@@ -68,8 +68,8 @@ export interface ObjectStore {
   /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
   removeFolder(prefix: string): Promise<void>;
   /**
-   * Only in a store that encodes segments: makes the batches of one readable without its manifest. `key` has no suffix.
-   * Resolves with their size; null when the segment is plain, as far as its other objects tell.
+   * Only in a store that encodes segments: makes a segment's batches readable without its manifest. `key` has no
+   * suffix. Resolves with the size of the batches; null when the segment's other objects suggest that it is plain.
    */
   openWithoutManifest?(key: string): Promise<number | null>;
 }

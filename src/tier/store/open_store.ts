@@ -1,4 +1,4 @@
-/** From configs to a store. */
+/** Opens a store from configs. */
 
 import { UsageError } from "../../core/errors.ts";
 import { toHex } from "../../core/bytes/hex.ts";
@@ -25,7 +25,7 @@ export interface StoreSettings extends BucketSettings {
   readonly keyPairs: ReadonlyMap<string, KeyPairTexts>;
 }
 
-/** A node that writes passes its `logger`, for the failures of housekeeping; others do no housekeeping. */
+/** A node that writes passes its `logger`, for housekeeping failures; other callers do no housekeeping. */
 export async function openStore(
   settings: StoreSettings,
   platform: Platform,

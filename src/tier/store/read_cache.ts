@@ -7,7 +7,7 @@ import { messageOf } from "../../core/errors.ts";
 import { parentOf } from "../../log/files/paths.ts";
 import type { Disk, DiskFile } from "../../platform/disk.ts";
 
-/** The part of the free space that it takes at most. */
+/** The maximum fraction of the free space that the cache takes. */
 const PART_OF_SPACE = 1 / 4;
 /** The limit for unwritten entries. More are not cached, because they would fill the memory. */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
@@ -22,7 +22,7 @@ export interface ReadCacheParts {
   readonly disk: Disk;
   readonly path: string;
   readonly maxBytes: () => number;
-  /** The disk has failed: nothing is kept from now on. */
+  /** Called when the disk has failed: nothing is cached from now on. */
   readonly onFailed: (reason: string) => void;
 }
 
@@ -96,7 +96,7 @@ export class ReadCache {
     this.#entries.set(name, { position, byteLength: bytes.length });
   }
 
-  /** Cuts the file to its present limit, and returns that. */
+  /** Truncates the file to its current limit, and returns the limit. */
   async #fit(): Promise<number> {
     const { disk, path, maxBytes } = this.#parts;
     const size = this.#file?.size ?? 0;

@@ -1,4 +1,7 @@
-/** Where a node's remote storage was, so that it notices when it is told another place, or none; and its history. */
+/**
+ * Records the location and the history of a node's remote storage, so that the node notices when the configured
+ * location changes or is removed.
+ */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -38,7 +41,7 @@ export class StoreNote {
     return this.#terms;
   }
 
-  /** Whether the node last wrote to its store from another directory. Then this one may be a copy. */
+  /** Whether the node last wrote to its store from another directory. If so, this directory may be a copy. */
   get isElsewhere(): boolean {
     return this.#writtenFrom !== this.#directory;
   }

@@ -1,6 +1,6 @@
 /**
- * Checks that what a node keeps in memory for others stays within the promised limits, whatever goes wrong, and that
- * nothing is left when all clients are gone: no wait, no timer, no file, no connection.
+ * Checks that the memory that a node uses for others stays within the promised limits under any fault, and that no
+ * wait, timer, file or connection is left when all clients are gone.
  */
 
 import type { Partition } from "../../../src/broker/replica/partition.ts";
@@ -13,7 +13,7 @@ import type { World } from "../world.ts";
 
 /** The interval of the checks, in virtual microseconds. */
 const INTERVAL_US = 250_000;
-/** Requests of one connection that may await their answers, as `node_context.ts` has it. */
+/** The maximum number of in-flight requests of one connection, as in `node_context.ts`. */
 const MAX_IN_FLIGHT = 64;
 /**
  * Two for the quorum, one each for fetches, requests to the controller and forwarding; each may just be replaced by a
@@ -23,8 +23,8 @@ const MAX_CONNECTIONS = 8;
 /** How many requests of a node may wait at another's quorum: its fetch, and the next one after a lost connection. */
 const MAX_HELD_FETCHES = 3;
 /**
- * The periodic timers of a node; each partition adds one, and each connection, whoever opened it: the login of one to
- * another node is renewed in time.
+ * The periodic timers of a node. Each partition adds one timer. So does each connection, inbound or outbound: a
+ * connection to another node renews its login in time.
  */
 const MAX_TIMERS = 30;
 /** How many times the state of a partition may change between two checks. */
@@ -35,7 +35,7 @@ const FILES_OF_NODE = 8;
 export class BoundsCheck {
   readonly #world: World;
   readonly #cluster: SimCluster;
-  /** The partition epochs at the last look, by topic. */
+  /** The partition epochs at the last check, by topic. */
   #epochs = new Map<Uuid, readonly number[]>();
 
   constructor(world: World, cluster: SimCluster) {
@@ -43,7 +43,7 @@ export class BoundsCheck {
     this.#cluster = cluster;
   }
 
-  /** Looks at all nodes from now on. */
+  /** Starts checking all nodes. */
   begin(): void {
     this.#world.scheduler.after(INTERVAL_US, "bounds", null, () => {
       for (const node of this.#cluster.nodes) this.#look(node);
@@ -69,7 +69,7 @@ export class BoundsCheck {
   #look(node: SimNode): void {
     const { parts, machine: { host, life } } = node;
     if (parts === null || life === null) return;
-    // Requests of lost connections wait until their timeout. Those of the node's own broker use no network.
+    // Requests of lost connections wait until their timeout. Requests of the node's own broker do not use the network.
     const inFlight = MAX_IN_FLIGHT * (this.#connectionsTo(node, false) + 2 * this.#cluster.nodes.length);
     const { requests, fetched } = parts.quorum.held;
     this.#bound(host, "requests at the quorum", requests, inFlight);
@@ -99,7 +99,7 @@ export class BoundsCheck {
     );
   }
 
-  /** Remains of clients that have gone. */
+  /** Resources that are still held for clients that have gone. */
   get leftOver(): string[] {
     const found: string[] = [];
     for (const node of this.#cluster.staying) {
@@ -140,7 +140,7 @@ export class BoundsCheck {
     return this.#world.scheduler.pendingOf(life).length;
   }
 
-  /** The connections whose server is a node, of those that it can know of or of those that are alive. */
+  /** The connections that a node serves: either all that it can know of, or those that are alive. */
   #connectionsTo({ machine }: SimNode, isAlive: boolean): number {
     let count = 0;
     for (const { client, server } of this.#world.fabric.pairs) {

@@ -7,7 +7,7 @@ import type { World } from "../world.ts";
 
 const LOG_FILE = /^(.*)\/(\d{20})\.log$/;
 
-/** The facts that explain what would otherwise be wrong with a file. */
+/** Facts that excuse a file that would otherwise be invalid. */
 export interface FileExcuses {
   /** Whether a topic may have gaps. */
   readonly compacts: (topic: string) => boolean;
@@ -37,7 +37,7 @@ export function checkFiles(world: World, node: SimNode, { compacts, isFlipped }:
   }
 }
 
-/** Checks the batches of a segment; returns the offset behind them. */
+/** Checks the batches of a segment; returns the offset after the last batch. */
 function checkSegment(
   world: World,
   segment: { readonly path: string; readonly baseOffset: number; readonly mayHaveGaps: boolean },

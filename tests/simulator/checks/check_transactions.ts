@@ -7,7 +7,7 @@ import { committedPosition } from "../clients/transactions/txn_loop.ts";
 import type { KnownTopic } from "../model/topic_catalog.ts";
 import type { ReadCommitted, Transactions } from "../model/transactions.ts";
 
-/** `from` is what loops have read, `to` what they have written. */
+/** Loops read from the topic `from` and write to the topic `to`. */
 export interface TransactionalTopics {
   readonly from: KnownTopic;
   readonly to: KnownTopic;

@@ -24,10 +24,10 @@ const RECOVERING = 1;
 const INTERVAL_US = 40_000;
 /** Two for the quorum, up to three to fetch, one to the controller, some to forward; each may just be replaced. */
 const MAX_CONNECTIONS = 12;
-/** How many intervals lie between two comparisons of whole images. */
+/** The number of intervals between two comparisons of whole images. */
 const IMAGES_EVERY = 8;
 
-/** What was seen of a replica in one process. */
+/** The observed state of a replica in one process. */
 interface SeenReplica {
   readonly log: object;
   readonly cursor: ReplicaCursor;
@@ -85,7 +85,9 @@ export class ClusterWatch {
     );
   }
 
-  /** After an unclean election (KIP-704) the new leader may lack committed records: nothing before it is promised. */
+  /**
+   * After an unclean election (KIP-704) the new leader may lack committed records: earlier guarantees no longer hold.
+   */
   #onUncleanElections({ topics }: MetadataChange): void {
     for (const { name, id, after, partitions } of topics.values()) {
       if (this.#clients.topics.promiseOf(name, id).isDurable) continue;
@@ -96,7 +98,7 @@ export class ClusterWatch {
     }
   }
 
-  /** Looks from now on until the world ends. */
+  /** Starts the checks, which run until the simulation ends. */
   begin(): void {
     this.#world.scheduler.after(INTERVAL_US, "watch", null, () => {
       this.look();
@@ -152,23 +154,23 @@ export class ClusterWatch {
     for (const partition of node.partitions) {
       const { topic, topicId, index, log } = partition;
       const name = this.#nameOf(partition);
-      // While a log is being cut its offsets need not fit together.
+      // While a log is being truncated, its offsets may be inconsistent.
       if (log.isBusy) continue;
       this.#checkBounds(partition, machine.host);
       this.#checkLosses(partition, machine.host);
       if (this.#cluster.damage.has(node, partition)) {
-        // Its files are compared from their beginning once it is repaired.
+        // The replica's files are compared from their beginning once it is repaired.
         this.#seen.get(node)!.delete(name);
         continue;
       }
       this.#minIsr.look(partition, machine.host);
       const { isDurable, expires, compacts } = this.#clients.topics.promiseOf(topic, topicId);
       if (!expires) this.#tier.look(partition, this.#clients.askedBelow(topic, index), machine.host);
-      // A replica out of sync may still have what an unclean election has lost, and cuts it off later.
+      // An out-of-sync replica may still have records that an unclean election has lost; it truncates them later.
       const isInSync = topics?.get(topicId)?.partitions[index]?.isr.some((id) =>
         id === node.plan.id
       ) === true;
-      // A former leader gives up what its successor has given up (seed 6303775).
+      // A former leader deletes the records that its successor has deleted (seed 6303775).
       if (expires && isInSync) this.#retention.look(partition, this.#clients.askedBelow(topic, index));
       if (!compacts && (isDurable || isInSync)) {
         this.#compare(node, log.directory, { name, log, isDurable });
@@ -176,7 +178,7 @@ export class ClusterWatch {
     }
   }
 
-  /** Where a partition's log begins for the replica that has deleted most of it; 0 for the metadata log. */
+  /** The highest log start offset among the replicas of a partition; 0 for the metadata log. */
   #startOffset(name: string): number {
     const replicas = this.#cluster.nodes.flatMap(({ partitions }) => partitions)
       .filter((one) => this.#nameOf(one) === name);
@@ -244,7 +246,7 @@ export class ClusterWatch {
     return name;
   }
 
-  /** No fault takes the last copy of a committed batch. */
+  /** No fault destroys the last copy of a committed batch. */
   #checkLosses(partition: Partition, host: string): void {
     const committed = { from: 0, to: this.#logs.get(this.#nameOf(partition))?.end ?? 0 };
     const [lost] = partition.log.integrity.within(committed, "lost");

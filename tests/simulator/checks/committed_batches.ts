@@ -31,9 +31,9 @@ export class CommittedBatches {
   readonly #findings: Findings;
   readonly #startOffset: () => number;
   readonly #batches = new Map<number, CommittedBatch>();
-  /** The highest offset below which anybody has committed. */
+  /** The highest offset below which any replica has committed records. */
   end = 0;
-  /** The highest offset below which anybody has deleted. */
+  /** The highest offset below which any replica has deleted records. */
   start = 0;
 
   /** `startOffset` is the largest log start offset of all replicas, as far as can be seen now. */
@@ -43,7 +43,7 @@ export class CommittedBatches {
     this.#startOffset = startOffset;
   }
 
-  /** Committed records may be lost now: starts over with those that are there. */
+  /** Starts over with the records that exist, because committed records may be lost now. */
   forget(): void {
     this.#batches.clear();
     this.end = 0;
@@ -53,7 +53,7 @@ export class CommittedBatches {
     return { host, nextOffset: 0, segment: -1, position: 0 };
   }
 
-  /** Compares what a replica has committed since the last time; `directory` holds its files. */
+  /** Compares the batches that a replica has committed since the last call; `directory` holds its files. */
   compare(cursor: ReplicaCursor, directory: Directory, highWatermark: number): void {
     while (cursor.nextOffset < highWatermark) {
       const content = this.#contentAt(cursor, directory);

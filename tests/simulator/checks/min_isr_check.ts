@@ -1,13 +1,13 @@
 /**
- * While fewer replicas are in sync than `min.insync.replicas`, nothing more counts as committed (KIP-966). The high
+ * While fewer replicas are in sync than `min.insync.replicas`, no more records are committed (KIP-966). The high
  * watermark may still follow the log start offset: an earlier leader has deleted those records, which were committed.
- * And a leader that takes its lost end from another replica takes that replica's high watermark with it.
+ * Also, a leader that recovers its lost log tail from another replica adopts that replica's high watermark.
  */
 
 import type { Partition } from "../../../src/broker/replica/partition.ts";
 import type { Findings } from "../findings.ts";
 
-/** What was last seen of a leader with too few in sync. */
+/** The last observed state of a leader with too few in-sync replicas. */
 interface Seen {
   readonly partitionEpoch: number;
   readonly highWatermark: number;

@@ -9,7 +9,7 @@ interface Replica {
   readonly partition: Partition;
 }
 
-/** The replicas of all partitions, by the names of these. */
+/** The replicas of all partitions, by partition name. */
 function replicasByName({ nodes }: SimCluster): Map<string, Replica[]> {
   const replicas = nodes.flatMap(({ partitions, machine: { host } }) =>
     partitions.map((partition): Replica => ({ host, partition }))
@@ -18,8 +18,7 @@ function replicasByName({ nodes }: SimCluster): Map<string, Replica[]> {
 }
 
 /**
- * The partitions whose replicas do not all end, and are committed, at the same offset, or keep what the leader has
- * deleted.
+ * The partitions whose replicas differ in end offset or high watermark, or keep records that the leader has deleted.
  */
 export function unlevelReplicas(cluster: SimCluster): string[] {
   const found = new Set<string>();
@@ -37,15 +36,15 @@ export function unlevelReplicas(cluster: SimCluster): string[] {
 }
 
 /**
- * The partitions whose replicas do not agree on which leader epoch began where. The next leader tells by that how
- * much of another's log is its own (KIP-101).
+ * The partitions whose replicas disagree on the start offsets of leader epochs. The next leader uses these offsets to
+ * find how much of another replica's log matches its own (KIP-101).
  */
 export function unlikeEpochs(cluster: SimCluster): string[] {
   const found: string[] = [];
   for (const [name, replicas] of replicasByName(cluster)) {
     const start = Math.max(...replicas.map(({ partition }) => partition.log.logStartOffset));
     const epochs = replicas.map(({ partition }) => epochsFrom(partition, start));
-    // Nothing lies before the oldest, so compaction need not keep where it began.
+    // No epoch comes before the oldest one, so compaction need not preserve its start offset.
     const oldest = Math.min(...epochs.map((known) => known[0]?.epoch ?? Infinity));
     const described = epochs.map((known) =>
       known.filter(({ epoch }) => epoch > oldest).map(({ epoch, startOffset }) => `${epoch}@${startOffset}`)
@@ -58,7 +57,7 @@ export function unlikeEpochs(cluster: SimCluster): string[] {
   return found;
 }
 
-/** The epochs that wrote something from an offset on: only leaders know of others. */
+/** The epochs that wrote records from an offset on. Only leaders know of other epochs. */
 function epochsFrom({ log }: Partition, offset: number): EpochEntry[] {
   const { entries } = log.epochs;
   return entries.filter(({ startOffset }, index) => {

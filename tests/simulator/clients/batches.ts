@@ -1,4 +1,4 @@
-/** Record batches of a simulation's values, and back. */
+/** Encodes the values of a simulation as record batches, and decodes them. */
 
 import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { batches, type BatchView, verifyBatch } from "../../../src/records/batch.ts";
@@ -28,14 +28,14 @@ export function batchOfValues(
   return builder.build();
 }
 
-/** What some batches hold. */
+/** The contents of some batches. */
 export interface ReadBatches {
   readonly records: readonly ReadRecord[];
-  /** The offset behind the last batch; -1 when there is none. */
+  /** The offset after the last batch; -1 when there is none. */
   readonly nextOffset: number;
 }
 
-/** Reads batches; `damaged` is called for those that are invalid, and for records with a wrong value. */
+/** Reads batches; `damaged` is called for invalid batches, and for records with a wrong value. */
 export function readBatches(bytes: Uint8Array, damaged: (offset: number) => void): ReadBatches {
   const records: ReadRecord[] = [];
   let nextOffset = -1;
@@ -57,7 +57,7 @@ function readBatch(batch: BatchView, found: ReadRecord[], damaged: (offset: numb
   }
 }
 
-/** The name of a record's value, or null when that is not what was sent. */
+/** The name of a record's value, or null when the value differs from the one that was sent. */
 export function nameOfRecord(
   { value, headers }: { readonly value: Uint8Array | null; readonly headers: readonly RecordHeader[] },
 ): string | null {

@@ -6,7 +6,7 @@ import { Session } from "./session.ts";
 export abstract class Client {
   readonly name: string;
   protected readonly options: ClientOptions;
-  /** The last round without faults in which its work went well. */
+  /** The last fault-free round in which this client made progress. */
   #progressedIn = -1;
 
   constructor(options: ClientOptions) {

@@ -20,8 +20,8 @@ export class ClientContext {
   readonly offsets: CommittedOffsets;
   readonly assignments: GroupAssignments;
   /**
-   * Whether the names of deleted topics are reused. Brokers repeat requests to the controller without a response, and
-   * a delayed DeleteTopics could delete the new topic.
+   * Whether the names of deleted topics are reused. Brokers retry controller requests that got no response, and a
+   * delayed DeleteTopics could delete the new topic.
    */
   reusesNames = true;
   /** Whether replicas move to other brokers. */
@@ -29,9 +29,9 @@ export class ClientContext {
   /** How many times slower than usual clients work: with less to do between them, more faults fit in a second. */
   pace = 1;
   phase: Phase = "faults";
-  /** Whether there are no faults any more, although not all is well yet. */
+  /** Whether the faults have ended, although the cluster may not have recovered yet. */
   isOver = false;
-  /** Since when all is well; Infinity before. */
+  /** When the cluster became healthy; Infinity until then. */
   healedUs = Infinity;
   /** How many times all clients had to show progress. */
   round = 0;
@@ -48,7 +48,7 @@ export class ClientContext {
     this.assignments = new GroupAssignments(findings, isDurable);
   }
 
-  /** Whether a topic keeps what it acknowledges, whatever this run does to the nodes. */
+  /** Whether a topic keeps its acknowledged records, whatever this run does to the nodes. */
   isDurable({ flushes, replicationFactor, minInSync }: Safeguards): boolean {
     const { plan, loses } = this.cluster;
     const isFlushed = (flushes || plan.flushes) && !loses.disks;
@@ -70,7 +70,7 @@ export class ClientContext {
     return this.cluster.addresses;
   }
 
-  /** How often what promises depend on has happened until now. */
+  /** The current counts of the events that guarantees depend on. */
   now(): Moment {
     return this.cluster.now();
   }
@@ -120,7 +120,7 @@ export interface Safeguards {
   readonly minInSync: number;
 }
 
-/** What a client is made with. */
+/** The options of a client. */
 export interface ClientOptions {
   readonly name: string;
   readonly context: ClientContext;

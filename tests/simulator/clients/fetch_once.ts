@@ -1,4 +1,4 @@
-/** One fetch from several partitions of a topic, as consumers send it: a request for each node that is asked. */
+/** One fetch from several partitions of a topic, as consumers send it: one request for each node involved. */
 
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
@@ -11,11 +11,11 @@ export interface FetchLimits {
   readonly maxWaitMs: number;
   /** Of each partition. */
   readonly maxBytes: number;
-  /** Of all together; no limit unless set. */
+  /** The limit for all partitions together; no limit unless set. */
   readonly maxTotalBytes?: number;
   /** The rack of the consumer: it reads from a replica there if there is one (KIP-392). */
   readonly rackId?: string;
-  /** The sessions with nodes by their ids (KIP-227); each fetch names everything unless set. */
+  /** The fetch sessions by node id (KIP-227); unless set, each fetch is a full fetch. */
   readonly sessions?: Map<number, IncrementalFetch> | undefined;
 }
 
@@ -75,7 +75,7 @@ async function fetchFrom(
     const answer = answers.find(({ partitionIndex }) => partitionIndex === reader.partition);
     return { reader, what, answer };
   });
-  // After an error a reader pauses; the results for the others are used before that.
+  // A reader pauses after an error, so the results of the other readers are processed first.
   const hasError = ({ answer }: (typeof answered)[number]) => answer?.errorCode === ErrorCode.NONE ? 0 : 1;
   const inOrder = answered.toSorted((a, b) => hasError(a) - hasError(b));
   const found: ReadRecord[] = [];

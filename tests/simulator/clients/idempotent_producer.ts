@@ -14,7 +14,7 @@ import type { ClientOptions } from "./client_context.ts";
 import type { LeaderPlace } from "./session.ts";
 import { SessionClient } from "./client.ts";
 
-/** A batch until it is acknowledged. */
+/** A batch that is not acknowledged yet. */
 interface Pending {
   readonly values: readonly string[];
   readonly names: readonly string[];
@@ -46,7 +46,7 @@ export class IdempotentProducer extends SessionClient {
   #sequence = 0;
   #next = 0;
   #pending: Pending[] = [];
-  /** The power had been cut so often when the broker last confirmed what it knows of this producer. */
+  /** The count of power cuts when the broker last confirmed its state of this producer. */
   #confirmed: Moment;
 
   constructor(options: ClientOptions, topic: KnownTopic, partition: number) {
@@ -115,7 +115,7 @@ export class IdempotentProducer extends SessionClient {
     // Records that only the leader has may be lost with it, and then the next sequence is out of order.
     const acks = prng.pick([-1, -1, this.#topic.replicationFactor === 1 ? 1 : -1]);
     const verdicts = await Promise.all(sent.map((batch) => this.#sendOne(place, batch, acks)));
-    // All batches behind one that must be sent again must be sent again, too.
+    // When a batch must be retried, all later batches must be retried, too.
     const failed = verdicts.findIndex((verdict) => verdict !== "acked");
     this.#pending = failed < 0 ? [] : this.#pending.slice(failed);
     if (failed < 0) return;
@@ -156,9 +156,9 @@ export class IdempotentProducer extends SessionClient {
   }
 
   /**
-   * The epoch in which a node leads the partition; null when it does not. A produce request names no leader epoch: a
-   * leader that was deposed and has not heard of it looks for the sequence in a log that lacks what its successor has
-   * acknowledged.
+   * The epoch in which a node leads the partition; null when it does not. A produce request has no leader epoch, so a
+   * deposed leader that still believes that it leads looks for the sequence in a log that lacks the records that its
+   * successor has acknowledged.
    */
   #epochLedBy(nodeId: number): number | null {
     const state = this.options.context.cluster.partition(this.#topic.id, this.#partition);
@@ -166,11 +166,12 @@ export class IdempotentProducer extends SessionClient {
   }
 
   /**
-   * The broker has forgotten what it had acknowledged: that may only come from a power cut without a promise. When it
-   * knows what was sent behind it, compaction or retention may have removed what was before, and a new replica has
-   * never seen that, as in Kafka; or the very first of what was under way was refused until there were enough replicas,
-   * and what followed was not: a producer that a broker does not know begins with any sequence (KIP-360). And who was
-   * cut off while records came and expired remembers what was before them, when its log ends where the others' begin.
+   * The broker has forgotten batches that it acknowledged. Only a power cut without a durability guarantee may cause
+   * that, with these exceptions. If the broker knows later batches, compaction or retention may have removed the
+   * earlier ones, and a new replica has never seen them, as in Kafka. Or the first in-flight batch was rejected until
+   * there were enough replicas, and the following ones were accepted: an unknown producer may begin with any sequence
+   * (KIP-360). Also, a replica that was cut off while records arrived and expired remembers the state from before them,
+   * if its log ends where the other logs begin.
    */
   #onLost(confirmed: Moment, isPassed: boolean): void {
     const { context } = this.options;

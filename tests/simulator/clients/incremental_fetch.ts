@@ -1,12 +1,12 @@
 /**
- * A consumer's side of a fetch session (KIP-227): after a first request that names everything, only what has changed is
- * named, and only partitions with news are answered.
+ * A consumer's side of a fetch session (KIP-227): after a first full request, requests list only the partitions that
+ * have changed, and responses only the partitions with new data.
  */
 
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import type { KnownTopic } from "../model/topic_catalog.ts";
 
-/** What is asked for of one partition. */
+/** The fetch parameters of one partition. */
 export interface Wanted {
   readonly partition: number;
   readonly currentLeaderEpoch: number;
@@ -17,10 +17,10 @@ export interface Wanted {
 export class IncrementalFetch {
   #sessionId = 0;
   #sessionEpoch = 0;
-  /** What the node knows, by partition. */
+  /** The fetch parameters that the node knows, by partition. */
   #told = new Map<number, Wanted>();
 
-  /** The part of the next request that is about `wanted`: all that this node is to be asked for. */
+  /** The session fields of the next request. `wanted` is everything to fetch from this node. */
   next({ name, id }: KnownTopic, wanted: readonly Wanted[]) {
     const topic = { topic: name, topicId: id };
     const told = this.#sessionEpoch === 0 ? new Map<number, Wanted>() : this.#told;

@@ -52,7 +52,7 @@ export class Outsider extends SessionClient {
     return response?.results[0]?.errorCode === ErrorCode.NONE;
   }
 
-  /** Requests what the ACL forbids. A node that lags may not know the ACL until the cluster is healthy. */
+  /** Sends a request that the ACL forbids. A node that lags may not know the ACL until the cluster is healthy. */
   async #knock(): Promise<void> {
     const { context } = this.options;
     const { healedUs, world } = context;

@@ -23,11 +23,11 @@ export type Answer = Decoded<typeof fetch["response"]>["responses"][number]["par
 
 const LATEST = -1;
 const EARLIEST = -2;
-/** How long an answer may take without faults, in virtual microseconds. */
+/** How long a response may take without faults, in virtual microseconds. */
 const MAX_RESPONSE_US = 200_000;
 /**
- * How much longer with followers: a new leader knows how far it may let consumers read when they have fetched from it,
- * which they do when the last of their fetches is answered (`replica.fetch.wait.max.ms`).
+ * The extra time with followers. A new leader knows how far consumers may read only after its followers have fetched
+ * from it, and they do so after the response to their previous fetch (`replica.fetch.wait.max.ms`).
  */
 const FOLLOWERS_US = 500_000;
 
@@ -36,11 +36,11 @@ export interface FetchPlace {
   readonly connection: ClientConnection;
   readonly nodeId: number;
   readonly leaderEpoch: number;
-  /** Whether that is a follower. */
+  /** Whether the broker is a follower. */
   readonly isNear: boolean;
 }
 
-/** What was known when a fetch was sent. */
+/** The known state at the time that a fetch was sent. */
 export interface Asked {
   readonly nodeId: number;
   readonly position: number;
@@ -48,9 +48,9 @@ export interface Asked {
   readonly leaderEpoch: number;
   /** A follower was asked. */
   readonly isNear: boolean;
-  /** What this leader had told before. */
+  /** The bounds that this leader had reported before. */
   readonly floors: BoundFloors;
-  /** What any leader had told before. */
+  /** The replicated end that any leader had reported before. */
   readonly end: ReplicatedEnd;
 }
 
@@ -60,15 +60,15 @@ export class PartitionReader {
   readonly history: PartitionHistory;
   /** The next offset to read. */
   position: number;
-  /** What the last answer said. */
+  /** The bounds in the last response. */
   bounds: Bounds = { highWatermark: 0, logStartOffset: 0 };
-  /** Whether an answer has come since this was last set to false. */
+  /** Whether a response has arrived since this was last set to false. */
   answered = false;
   /** How often the position was reset because the records were deleted. */
   resets = 0;
   readonly #context: ClientContext;
   readonly #session: Session;
-  /** The follower that the leader has told to read from; -1 for none. */
+  /** The preferred read replica that the leader has named; -1 for none. */
   #follower = -1;
 
   constructor(
@@ -96,7 +96,7 @@ export class PartitionReader {
     );
   }
 
-  /** The next place to fetch from; null when none is known; some time has then passed. */
+  /** The next broker to fetch from. Resolves with null, after a delay, when none is known. */
   async place(): Promise<FetchPlace | null> {
     const leader = await this.#session.leader(this.topic, this.partition);
     if (leader === null) return null;
@@ -108,7 +108,7 @@ export class PartitionReader {
       : { ...leader, connection: near, nodeId: follower, isNear: true };
   }
 
-  /** What is known when a fetch from there is sent. */
+  /** Captures the known state when a fetch is sent to that broker. */
   ask({ leaderEpoch, nodeId, isNear }: FetchPlace): Asked {
     return {
       nodeId,
@@ -122,8 +122,8 @@ export class PartitionReader {
   }
 
   /**
-   * Takes what a fetch has brought, undefined when no answer came, and returns the records that are new. Others may
-   * have had records in the same answer, which then had no room for these.
+   * Processes a fetch result, undefined without a response, and returns the new records. Other partitions may have
+   * filled the same response and left no room for this one.
    */
   async onAnswer(answer: Answer | undefined, asked: Asked, othersHad: boolean): Promise<ReadRecord[]> {
     if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
@@ -143,12 +143,12 @@ export class PartitionReader {
       this.#context.note("read", this.history.label, "from", this.#follower);
       return [];
     }
-    // One that is asked again and again stays until something is wrong with it.
+    // The reader keeps fetching from the same follower until that follower has a problem.
     if (asked.isNear) this.#follower = asked.nodeId;
     return this.#take(answer, asked, othersHad);
   }
 
-  /** A fetch session has no news. */
+  /** A fetch session has returned nothing new. */
   onNoNews(): void {
     this.answered = true;
   }
@@ -190,8 +190,8 @@ export class PartitionReader {
   }
 
   /**
-   * Whether compaction may have reached beyond a high watermark: a new leader may not know how far the last one had
-   * got, and then it has nothing to give between two batches of which the second ends beyond what it knows.
+   * Whether compaction may have gone beyond a high watermark. A new leader may not know how far the previous one had
+   * got. It then has nothing to return between two batches if the second one ends beyond its high watermark.
    */
   #mayBeCompactedBehind(highWatermark: number): boolean {
     const { compacts, isDurable } = this.topic;
@@ -203,7 +203,7 @@ export class PartitionReader {
       this.#context.cluster.mayBeStored(this.topic.id, this.partition, offset);
   }
 
-  /** A fetch that waits must be answered when there is something, not when its time is up. */
+  /** A waiting fetch must get its response when data arrive, not at its timeout. */
   #checkPromptness(record: ReadRecord | undefined, { since, isNear }: Asked): void {
     if (record === undefined || isNear || since.nowUs < this.#context.healedUs) return;
     if (this.#mayBeStored(record.offset)) return;
@@ -216,13 +216,13 @@ export class PartitionReader {
     );
   }
 
-  /** Asks where the log ends, which may not move back. */
+  /** Requests the end offset of the log, which must not move back. */
   async askForEnd(): Promise<void> {
     await this.#listOffset(LATEST);
   }
 
   async #onOutOfRange({ position, leaderEpoch, end }: Asked): Promise<void> {
-    // A deposed leader that does not know it yet lacks what its successors have acknowledged.
+    // A deposed leader that still believes that it leads lacks the records that its successors have acknowledged.
     if (leaderEpoch < end.leaderEpoch) return await this.#session.onLeaderTrouble(this.topic, this.partition);
     const mayBeGone = position < this.history.deletedBelow || !this.topic.isDurable;
     this.#require(

@@ -20,7 +20,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
 ]);
 
-/** What was sent to one partition in a request. */
+/** The records sent to one partition in a request. */
 interface Sent {
   readonly partition: number;
   readonly names: readonly string[];

@@ -19,10 +19,10 @@ import { loginOf, type SimUser } from "../cluster/cluster_logins.ts";
 import type { KnownTopic } from "../model/topic_catalog.ts";
 import type { ClientContext, ClientOptions } from "./client_context.ts";
 
-/** How long a client of a simulation waits for an answer, in milliseconds. */
+/** How long a simulated client waits for a response, in milliseconds. */
 const REQUEST_TIMEOUT_MS = 4000;
 
-/** A way to the leader of a partition. */
+/** A connection to the leader of a partition. */
 export interface LeaderPlace {
   readonly connection: ClientConnection;
   readonly nodeId: number;
@@ -45,14 +45,14 @@ export class Session {
   readonly #brokers = new Map<number, Address>();
   /** By topic id and partition. */
   readonly #leaders = new Map<string, KnownLeader>();
-  /** What may be wrong of that, and must be asked again. */
+  /** The cached entries that may be stale and must be refreshed. */
   readonly #stale = new Set<string>();
   #bootstrap: Address | null = null;
-  /** What the coordinator that it looks for does. */
+  /** The kind of coordinator that this session looks for. */
   coordinates: "groups" | "transactions" = "groups";
   #coordinator: { readonly nodeId: number; readonly address: Address } | null = null;
 
-  /** `user` is who it is where nodes ask for a login. */
+  /** `user` is the client's identity when nodes require a login. */
   constructor({ name, context, platform, prng }: ClientOptions, user: SimUser = "client") {
     this.#login = context.cluster.plan.hasLogins ? loginOf(user) : null;
     this.#name = name;
@@ -61,7 +61,7 @@ export class Session {
     this.#prng = prng;
   }
 
-  /** An open connection to any node, or null when there is none at the moment; then some time has passed. */
+  /** An open connection to any node. Resolves with null, after a delay, when there is none at the moment. */
   async connection(): Promise<ClientConnection | null> {
     this.#bootstrap ??= this.#prng.pick(this.#context.addresses);
     const connection = await this.#connectionTo(this.#bootstrap);
@@ -118,7 +118,7 @@ export class Session {
     return response;
   }
 
-  /** The same on one connection, whatever has become of it. */
+  /** Sends a request on the given connection, whatever its state. */
   async sendOn<A extends Api>(
     connection: ClientConnection,
     api: A,
@@ -126,16 +126,16 @@ export class Session {
     options?: SendOptions,
   ): Promise<Decoded<A["response"]> | null> {
     const { healedUs, world, cluster } = this.#context;
-    // A connection that is closed by now says again why.
+    // A connection that is already closed reports its earlier error again.
     const isWell = world.scheduler.nowUs >= healedUs && !connection.closed;
     try {
       return await connection.send(api, request, options);
     } catch (error) {
       this.#onFailure(api.name, error);
-      // No request asks a node to wait for as long as its client does. When all is over the nodes stop, one by one.
+      // No request makes a node wait as long as the client's timeout. At the end of the run the nodes stop, one by one.
       const isOverdue = error instanceof NetworkError && error.code === "timeout" &&
         this.#context.phase !== "over";
-      // It may have waited for a new login (KIP-368), which had asked a node that was not well yet.
+      // The request may have waited for a re-authentication (KIP-368) with a node that was not healthy yet.
       const wasWell = isWell && world.scheduler.nowUs - REQUEST_TIMEOUT_MS * 1000 >= healedUs;
       // The machine of a node that has left stays silent on connections that it did not close (seed 9500147).
       const isThere = cluster.staying.some(({ address }) => isSameAddress(address, connection.address));
@@ -150,12 +150,12 @@ export class Session {
     }
   }
 
-  /** Who leads a partition as far as this client knows, without asking. */
+  /** The cached leader of a partition; sends no request. */
   knownLeader(topic: KnownTopic, partition: number): KnownLeader | null {
     return this.#leaders.get(leaderKey(topic, partition)) ?? null;
   }
 
-  /** A connection to the leader of a partition; null when there is none at the moment; then some time has passed. */
+  /** A connection to the leader of a partition. Resolves with null, after a delay, when there is none at the moment. */
   async leader(topic: KnownTopic, partition: number): Promise<LeaderPlace | null> {
     const key = leaderKey(topic, partition);
     if (this.#stale.has(key) || !this.#leaders.has(key)) await this.#askForLeaders(topic);
@@ -176,7 +176,7 @@ export class Session {
     return address === undefined ? null : await this.#connectionTo(address);
   }
 
-  /** Something went wrong with the leader of a partition: ask who it is before the next try. */
+  /** A request to the leader of a partition has failed: refresh the leader before the next attempt. */
   async onLeaderTrouble(topic: KnownTopic, partition: number): Promise<void> {
     this.#stale.add(leaderKey(topic, partition));
     await this.#platform.timers.sleep(20 + this.#prng.below(150));
@@ -202,7 +202,7 @@ export class Session {
     }
   }
 
-  /** Sends a request to the coordinator of a group or transactional id; null when there was no answer. */
+  /** Sends a request to the coordinator of a group or transactional id; null when there was no response. */
   async sendToCoordinator<A extends Api>(
     groupId: string,
     api: A,
@@ -216,7 +216,7 @@ export class Session {
     return response;
   }
 
-  /** Whether the node that this client takes for a group's coordinator is it, as far as any node knows. */
+  /** Whether this client's cached coordinator of a group is the real one, as far as any node knows. */
   isWithCoordinator(groupId: string): boolean {
     return this.#coordinator !== null &&
       this.#context.cluster.isCoordinator(this.#coordinator.nodeId, groupId);

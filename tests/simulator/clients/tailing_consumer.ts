@@ -11,7 +11,7 @@ import { SessionClient } from "./client.ts";
 export class TailingConsumer extends SessionClient {
   readonly #readers: readonly PartitionReader[];
   readonly #rackId: string;
-  /** With nodes, where it has any. */
+  /** The fetch sessions with nodes, if this consumer uses sessions. */
   readonly #sessions: Map<number, IncrementalFetch> | undefined;
   #round = 0;
 
@@ -26,7 +26,7 @@ export class TailingConsumer extends SessionClient {
     );
   }
 
-  /** When all is produced, it must have read all of it. */
+  /** When production has ended, the consumer must have read all records. */
   get isSettled(): boolean {
     const { phase, round } = this.options.context;
     if (phase === "healed") return round === this.#round && this.#readers.every((reader) => reader.answered);
@@ -36,7 +36,7 @@ export class TailingConsumer extends SessionClient {
   protected async act(): Promise<number> {
     const { context, prng } = this.options;
     this.#beginRound(context.round);
-    // At the end there may be much to catch up with, by segments that hold few records each.
+    // At the end the consumer may be far behind, and each segment may hold only a few records.
     const isDraining = context.phase === "draining";
     const behind = this.#readers.filter((reader) => !isDraining || !isAtEnd(reader));
     if (this.#sessions !== undefined) await this.#fetch(behind);
@@ -50,7 +50,7 @@ export class TailingConsumer extends SessionClient {
     const { context, prng } = this.options;
     await fetchOnce(this.session, readers, {
       maxWaitMs: prng.pick([0, 10, 500]),
-      // A session names again what is asked for in another way.
+      // A session lists a partition again when its fetch parameters change.
       maxBytes: this.#sessions === undefined || prng.chance(0.1)
         ? prng.pick([1, 500, 20_000, 1_000_000])
         : 5000,
@@ -70,18 +70,18 @@ export class TailingConsumer extends SessionClient {
     for (const reader of this.#readers) reader.answered = false;
   }
 
-  /** Old records are served from elsewhere than new ones. */
+  /** Old records are served from a different place than new ones. */
   #startOver(): void {
     for (const reader of this.#readers) reader.position = Math.max(0, reader.bounds.logStartOffset);
   }
 }
 
-/** The same, beginning with another: the first partitions of a request are served first. */
+/** Rotates the list, because the first partitions of a request are served first. */
 function inTurn<T>(all: readonly T[], first: number): T[] {
   return [...all.slice(first), ...all.slice(0, first)];
 }
 
-/** Whether all is read that was there at the last answer, and all that was acknowledged. */
+/** Whether the reader has read all records that existed at the last response, and all acknowledged records. */
 function isAtEnd({ position, bounds, history }: PartitionReader): boolean {
   return position >= bounds.highWatermark && position >= history.acknowledgedEnd;
 }

@@ -1,4 +1,4 @@
-/** Puts machines and nodes together as a plan says. */
+/** Builds the machines and nodes of a cluster from a plan. */
 
 import type { Prng } from "../../../src/core/prng.ts";
 import { drawNodeConfig, drawSharedConfig } from "./node_config.ts";

@@ -5,7 +5,7 @@
 
 import { type ClientLogin, plainLogin } from "../../../src/security/sasl/client_login.ts";
 
-/** The users: nodes, which may do everything, clients, and one whom an ACL excludes. */
+/** The users: nodes, which may do everything; clients; and a user whom an ACL excludes. */
 export type SimUser = "node" | "client" | "outsider";
 
 const USERS: readonly SimUser[] = ["node", "client", "outsider"];
@@ -18,7 +18,7 @@ function passwordOf(user: SimUser): string {
   return `${user}'s password`;
 }
 
-/** What all nodes are configured with. Without rules about a resource everybody may use it. */
+/** The settings of all nodes. Everybody may use a resource that has no ACLs. */
 export const loginSettings: Readonly<Record<string, string | boolean>> = {
   "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
   "sasl.enabled.mechanisms": "PLAIN",

@@ -10,7 +10,7 @@ export interface NodePlan {
   readonly id: number;
   readonly host: string;
   readonly roles: readonly NodeRole[];
-  /** It is not there from the beginning, but joins while things go wrong. */
+  /** The node is absent at the start, and joins during the faults. */
   readonly joinsLate: boolean;
 }
 
@@ -20,11 +20,11 @@ export type QuorumPlan = "alone" | "named" | "joined";
 export interface ClusterPlan {
   readonly nodes: readonly NodePlan[];
   readonly quorum: QuorumPlan;
-  /** Every broker flushes before it acknowledges and before it tells the leader what it has. */
+  /** Every broker flushes before it acknowledges records and before it reports its position to the leader. */
   readonly flushes: boolean;
   /**
-   * Whether any number of nodes may lose unflushed data at the same time. If not, only one does, and the next one
-   * only after that is in sync again: then two replicas in sync are as safe as a disk.
+   * Whether any number of nodes may lose unflushed data at the same time. If not, one node does at a time, and the next
+   * only after the first is in sync again: then two in-sync replicas are as safe as a disk.
    */
   readonly losesTogether: boolean;
   /** Nodes are in racks, and consumers read from the replica in theirs (KIP-392). */
@@ -33,7 +33,7 @@ export interface ClusterPlan {
   readonly hasLogins: boolean;
   /** Nodes share an object store, and some topics move their closed segments there (KIP-405). */
   readonly isTiered: boolean;
-  /** Of topics that promise to keep what they acknowledge. */
+  /** The replication factor of topics that guarantee to keep acknowledged records. */
   readonly replicationFactor: number;
   readonly minInSync: number;
 }
@@ -41,7 +41,7 @@ export interface ClusterPlan {
 const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
 
-/** How many of the clusters have an object store. */
+/** The fraction of clusters that have an object store. */
 const TIERED_SHARE = 0.3;
 
 /** Draws a cluster of `count` nodes; `tiered` gives it an object store in any case. */
@@ -86,7 +86,7 @@ function drawRoles(prng: Prng, count: number): (readonly NodeRole[])[] {
 
 const RACKS = 3;
 
-/** The rack of a node, or one of those for a client. */
+/** The rack of a node, or one of the nodes' racks for a client. */
 export function rackOf(number: number): string {
   return `rack-${number % RACKS}`;
 }

@@ -5,7 +5,7 @@ import { LOG_SUFFIX } from "../../../src/log/files/file_names.ts";
 import type { FileContent } from "../disk/file_content.ts";
 import type { SimNode } from "./sim_node.ts";
 
-/** A byte of a segment that has another value than was written. */
+/** A byte of a segment that differs from the value that was written. */
 interface Flip {
   readonly content: FileContent;
   readonly at: number;
@@ -45,13 +45,13 @@ export class DamageLedger {
       this.#current().some((one) => one.node === node && one.topicId === topicId && one.index === index);
   }
 
-  /** The damage that nodes must find and repair by themselves: all but flips in a segment that is still written. */
+  /** The damage that nodes must find and repair by themselves: everything except bit flips in an active segment. */
   get unrepaired(): string[] {
     return this.#current().filter((damage) => !isInActiveSegment(damage))
       .map((damage) => `${replicaOf(damage)?.log.name ?? damage.topicId} on ${damage.node.machine.host}`);
   }
 
-  /** Whether a file has a flipped bit that nobody has had to notice yet. */
+  /** Whether a file has a flipped bit that no node was required to notice yet. */
   isFlipped(content: FileContent): boolean {
     return this.#open.some(({ flip }) => flip?.content === content);
   }

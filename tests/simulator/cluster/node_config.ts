@@ -1,4 +1,7 @@
-/** The configs of simulated nodes and topics: limits so small that everything happens that usually takes days. */
+/**
+ * The configs of simulated nodes and topics. The limits are so small that events that usually take days happen in a
+ * run.
+ */
 
 import type { Safeguards } from "../clients/client_context.ts";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
@@ -15,7 +18,7 @@ export const LOG_DIRS = ["/data", "/more"] as const;
 /** How long a worker of a share group may keep a record. */
 export const SHARE_LOCK_MS = 1000;
 
-/** Draws what all nodes of a cluster are configured with. */
+/** Draws the configs that all nodes of a cluster share. */
 export function drawSharedConfig(prng: Prng, plan: ClusterPlan): Record<string, Setting> {
   return {
     "http.listen": "off",
@@ -53,7 +56,7 @@ export function drawSharedConfig(prng: Prng, plan: ClusterPlan): Record<string, 
     "share.coordinator.write.timeout.ms": 2000,
     "errors.deadletterqueue.topic.name.prefix": "",
     "group.initial.rebalance.delay.ms": prng.pick([0, 0, 300]),
-    // A node that is cut off may give up a request before it gets the answer.
+    // A node that is cut off may time out a request before it gets the response.
     "request.timeout.ms": prng.pick([3000, 30_000]),
     "leader.imbalance.check.interval.seconds": prng.pick([2, 300]),
     ...(plan.flushes ? { "log.flush.interval.messages": 1 } : {}),
@@ -69,7 +72,7 @@ export function drawSharedConfig(prng: Prng, plan: ClusterPlan): Record<string, 
 /** The store itself comes with the node. */
 function drawTiering(prng: Prng): Record<string, Setting> {
   return {
-    // What is read from a bucket stays on the disk for a while.
+    // Data read from a bucket are cached on the disk for a while.
     "remote.storage.url": prng.pick(["file:///store", "s3://store"]),
     "remote.log.manager.task.interval.ms": prng.pick([100, 1000]),
     "remote.log.manager.copier.thread.pool.size": prng.pick([1, 10]),
@@ -105,7 +108,7 @@ export function drawNodeConfig(
     "metadata.log.max.record.bytes.between.snapshots": prng.pick([500, 5000, 20_971_520]),
     "internal.metadata.log.segment.bytes": prng.pick([2000, 20_000, 1_048_576]),
     "internal.metadata.delete.delay.millis": prng.pick([0, 1000]),
-    // What is in the store must go from the disk while the run lasts.
+    // Segments that are in the store must be deleted from the disk during the run.
     ...(cluster.plan.isTiered
       ? { "log.retention.check.interval.ms": 500, "log.initial.task.delay.ms": 500 }
       : {}),
@@ -113,7 +116,7 @@ export function drawNodeConfig(
   return () => BrokerConfig.of(settings);
 }
 
-/** What is kept at least of a topic whose records expire by size. */
+/** The minimum size that is kept of a topic with size-based retention. */
 export const RETENTION_BYTES = 1000;
 
 /** Draws the configs of a topic. */

@@ -22,7 +22,7 @@ const OFFSETS_TOPIC = "__consumer_offsets";
 
 /** The data losses that a run may cause. */
 export interface Losses {
-  /** Any number of nodes may lose at the same time what they have not flushed; if not, one may. */
+  /** Whether any number of nodes may lose unflushed data at the same time; if false, only one may. */
   readonly together: boolean;
   /** Whole disks may be lost, one at a time. */
   readonly disks: boolean;
@@ -38,10 +38,10 @@ export class SimCluster {
     this.partition(topicId, index)?.replicas.some((id) => id === node.plan.id) === true
   );
   readonly #world: World;
-  /** Whose last start could not prove that it had everything, until they are in sync again. */
+  /** The nodes that could not prove at their last start that they had all their data, until they are in sync again. */
   readonly #unproven = new Set<SimNode>();
   #newestImage: MetadataImage | null = null;
-  /** Where the logs of partitions begin on the disk that has given up most, by topic id and index. */
+  /** The highest start offset of each partition's log on any disk, by topic id and index. */
   readonly #diskStarts = new Map<string, number>();
 
   constructor(
@@ -89,7 +89,7 @@ export class SimCluster {
     return this.brokers.map(({ address }) => address);
   }
 
-  /** Whether clients must get on when any one of the nodes is gone. */
+  /** Whether clients must make progress when any one of the nodes is gone. */
   get mayLack(): boolean {
     const voters = this.staying.filter(({ plan }) => plan.roles.includes("controller"));
     return this.brokers.length >= 3 && voters.length >= 3;
@@ -108,7 +108,7 @@ export class SimCluster {
     return brokers.length > 3 && (!isVoter || plan.quorum === "joined");
   }
 
-  /** Who does not believe yet that a node lives although it does, by gossip: "3 of 1". */
+  /** The nodes whose gossip does not yet show a live node as alive, such as "3 of 1". */
   get strangers(): string[] {
     const running = this.staying.filter(({ state }) => state === "up");
     return running.flatMap(({ parts, plan }) =>
@@ -129,15 +129,15 @@ export class SimCluster {
     return this.nodes.reduce((sum, { starts }) => sum + starts, 0);
   }
 
-  /** How often what promises depend on has happened until now. */
+  /** The current counts of the events that guarantees depend on. */
   now(): Moment {
     const { powerCuts, ends, scheduler: { nowUs } } = this.#world;
     return { powerCuts, ends, nowUs };
   }
 
   /**
-   * The newest metadata that any node has acted on, null before the first. Those who run now may all be behind: what
-   * is committed stays so when everybody ends who knew of it.
+   * The newest metadata that any node has acted on, null before the first. The running nodes may all be behind:
+   * committed metadata stay committed even when every process that knew them has ended.
    */
   get newestImage(): MetadataImage | null {
     for (const { image } of this.nodes) if (image !== null) this.onImage(image);
@@ -149,7 +149,7 @@ export class SimCluster {
     if (image.offset > (this.#newestImage?.offset ?? -1)) this.#newestImage = image;
   }
 
-  /** A partition as the newest metadata have it. */
+  /** The state of a partition in the newest metadata. */
   partition(topicId: string, index: number): PartitionImage | undefined {
     return this.newestImage?.topics.byId.get(topicId as Uuid)?.partitions[index];
   }
@@ -174,7 +174,7 @@ export class SimCluster {
     return this.activeController?.image ?? null;
   }
 
-  /** Whether a node coordinates a group, as far as anybody knows who acts on it. */
+  /** Whether a node coordinates a group, according to the metadata that any node acts on. */
   isCoordinator(id: number, groupId: string): boolean {
     const topic = this.newestImage?.topics.byName.get(OFFSETS_TOPIC);
     if (topic === undefined) return false;
@@ -187,15 +187,15 @@ export class SimCluster {
   }
 
   /**
-   * Whether a node may end now in a way that loses what it has not flushed, or just ends its process. Of nodes whose
-   * data are gone there is one at a time, until it is in sync again. One that is killed can prove that it has
-   * everything, and so can one that stops, unless its disk failed it: then it counts as one that may lack something.
+   * Whether a node may now end in a way that loses its unflushed data, or that only ends its process. Only one node at
+   * a time may have lost data, until it is in sync again. A killed node can prove that it has all its data. So can a
+   * stopped node, unless its disk failed: then it counts as a node that may lack data.
    */
   mayEnd(node: SimNode, how: Death): boolean {
     return (how === "process" && this.#hasProof(node)) || this.#isSpare(node);
   }
 
-  /** Whether the disk of a node may fail now: that may cost it what proves that it has everything. */
+  /** Whether the disk of a node may fail now: the node may then lose the proof that it has all its data. */
   mayFail(node: SimNode): boolean {
     return this.#isSpare(node);
   }
@@ -205,20 +205,20 @@ export class SimCluster {
     return this.staying.every((node) => !this.#isAtRisk(node));
   }
 
-  /** Whether others have what a node loses. */
+  /** Whether other nodes have copies of the data that this node would lose. */
   #isSpare(node: SimNode): boolean {
     if (!this.damage.isEmpty) return false;
     return this.loses.together || this.staying.every((each) => each === node || !this.#isAtRisk(each));
   }
 
-  /** Whether a node may lack something that it had, or may soon. */
+  /** Whether a node may have lost data, or may lose data soon. */
   #isAtRisk(node: SimNode): boolean {
     const { hasDiskTrouble, faults } = node.machine;
     const isTrusted = node.unclean !== "power" && !this.#unproven.has(node) && this.#hasProof(node);
     return !this.hasRecovered(node) && !isTrusted || hasDiskTrouble || faults.mayFail;
   }
 
-  /** Whether the next process of a node can prove that it has all that this one, or the last one, had. */
+  /** Whether the next process of a node can prove that it has all the data of the current or last process. */
   #hasProof({ plan, machine: { medium } }: SimNode): boolean {
     const registered = this.newestImage?.brokers.get(plan.id as NodeId);
     if (registered === undefined) return true;
@@ -237,7 +237,7 @@ export class SimCluster {
     return registered !== undefined && registered.epoch === node.brokerEpoch;
   }
 
-  /** Whether a node has all it should have, however it ended the last time. */
+  /** Whether a node has all the data that it should have, however it last ended. */
   hasRecovered(node: SimNode): boolean {
     if (node.unclean !== null && this.#isInSync(node)) {
       node.unclean = null;
@@ -267,8 +267,8 @@ export class SimCluster {
   }
 
   /**
-   * The controllers that do not vote. A controller that lost its disk is another voter (KIP-853): its old self leaves
-   * the voters before it joins them anew. Until then there is one voter less, and none of the others may fail.
+   * The controllers that do not vote. A controller that lost its disk is a different voter (KIP-853): its old identity
+   * leaves the voter set before the new one joins. Until then there is one voter less, and none of the others may fail.
    */
   get observers(): string[] {
     const controllers = this.staying.filter(({ plan }) => plan.roles.includes("controller"));
@@ -276,7 +276,7 @@ export class SimCluster {
       .map(({ machine }) => machine.host);
   }
 
-  /** Which partitions are not whole, for findings. */
+  /** The partitions that lack a leader or an in-sync replica, for findings. */
   get lagging(): string[] {
     const found: string[] = [];
     for (const { name, partitions } of this.newestImage?.topics.byName.values() ?? []) {

@@ -23,11 +23,11 @@ export type NodeState = "down" | "starting" | "up" | "stopping";
 export interface SimNodeOptions {
   readonly plan: NodePlan;
   readonly newConfig: () => BrokerConfig;
-  /** Where closed segments go; null, or not there, for nowhere. */
+  /** The store for closed segments; null or absent for none. */
   readonly bucket?: Bucket | null;
 }
 
-/** A node has days and hours that last seconds. */
+/** In a simulated node, days and hours last seconds. */
 const TIMES: TierTimes = { copyMs: 10_000, sweepMs: 20_000, listingMs: 6_000 };
 
 export class SimNode {
@@ -65,7 +65,7 @@ export class SimNode {
     return this.#parts?.quorum.image ?? null;
   }
 
-  /** What can be seen of the process from inside; null when none runs that takes part in the cluster. */
+  /** The internal parts of the process; null unless a running process takes part in the cluster. */
   get parts(): WatchedParts | null {
     return this.#parts;
   }
@@ -89,7 +89,10 @@ export class SimNode {
     return this.#state;
   }
 
-  /** Starts a process; it is up when clients can produce and consume, or down again when the disk does not let it. */
+  /**
+   * Starts a process. The node is up when clients can produce and consume, or down again if the disk prevents the
+   * start.
+   */
   start(): void {
     if (this.membership === "left") return;
     this.onStart();
@@ -145,8 +148,8 @@ export class SimNode {
 
   #onStartFailed(error: unknown, life: Life): void {
     if (!life.alive) return;
-    // A new node that finds no other for half a minute ends (seed 111053). When all is well it must get in, or the
-    // cluster stays incomplete.
+    // A new node that finds no other node for half a minute ends (seed 111053). Once the cluster is healthy the node
+    // must join, or the cluster stays incomplete.
     const isAlone = error instanceof UnreachableError;
     const isExplained = error instanceof DiskError && this.machine.hasDiskTrouble;
     if (!isAlone && !isExplained) {
@@ -172,7 +175,7 @@ export class SimNode {
   #onStopped(life: Life): void {
     if (!life.alive) return;
     this.#world.scheduler.note(life.name, "has stopped");
-    // Its disk may have failed it until the last moment.
+    // The node may have had disk errors until the last moment.
     this.unclean ??= "process";
     this.#end("process");
   }

@@ -1,6 +1,6 @@
 /**
- * A directory: its names now and its names on the disk. Names are changed in the cache first; a sync of the directory
- * makes them durable, and a power cut keeps any number of the first of those that were not.
+ * A directory: its current names and its names on the disk. Names change in the cache first, and a sync of the
+ * directory makes them durable. A power cut keeps any prefix of the unsynced changes.
  */
 
 import { compareTexts } from "../../../src/core/collections/lists.ts";
@@ -10,7 +10,7 @@ import { FileContent } from "./file_content.ts";
 /** A file or a directory, whatever its names are. */
 export type Entry = FileContent | Directory;
 
-/** One step that happens whole or not at all, in one directory or two. */
+/** One atomic step, in one directory or two. */
 export interface NameChange {
   readonly parts: readonly (readonly [directory: Directory, name: string, entry: Entry | null])[];
   durable: boolean;
@@ -19,7 +19,7 @@ export interface NameChange {
 export class Directory {
   readonly #names = new Map<string, Entry>();
   readonly #durable = new Map<string, Entry>();
-  /** The names of now by name, until one of them changes. */
+  /** The current entries sorted by name, cached until one of them changes. */
   #sorted: readonly [string, Entry][] | null = null;
   #changes: NameChange[] = [];
   #firstChange = 0;
@@ -33,12 +33,12 @@ export class Directory {
     return this.#sorted ??= sorted(this.#names);
   }
 
-  /** What has a name here that a power cut would surely leave, sorted by name. */
+  /** The entries that would certainly survive a power cut, sorted by name. */
   durableEntries(): [string, Entry][] {
     return sorted(this.#durable);
   }
 
-  /** What a name stands for after a power cut, if that keeps nothing that it need not. */
+  /** The entry that a name refers to after a power cut that loses all unsynced changes. */
   durable(name: string): Entry | undefined {
     return this.#durable.get(name);
   }
@@ -78,7 +78,7 @@ export class Directory {
     }
   }
 
-  /** Applies a part of a change to the names of now or of the disk. */
+  /** Applies a part of a change to the current names or to the names on the disk. */
   set(name: string, entry: Entry | null, where: "now" | "disk"): void {
     if (where === "now") this.#sorted = null;
     const names = where === "now" ? this.#names : this.#durable;

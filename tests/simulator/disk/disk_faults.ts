@@ -4,7 +4,7 @@ import type { Prng } from "../../../src/core/prng.ts";
 
 /** The behaviour of a disk for a while. Times are microseconds. */
 export interface DiskConduct {
-  /** The least and the most that a sync takes. */
+  /** The minimum and maximum duration of a sync. */
   readonly syncUs: readonly [number, number];
   readonly readUs: readonly [number, number];
   /** How often an operation takes as long as {@link stallUs}. */
@@ -29,7 +29,7 @@ export const soundDisk: DiskConduct = {
   forgetChance: 0,
 };
 
-/** The least and the most that a read takes which has to wait for a disk with moving parts. */
+/** The minimum and maximum duration of a read that has to wait for a spinning disk. */
 const COLD_READ_US = [2_000, 40_000] as const;
 
 /** What an operation does to the disk. */
@@ -40,16 +40,16 @@ export class DiskFaults {
   conduct: DiskConduct = soundDisk;
   /** Called before each operation; the machine may crash there. */
   onOperation: (action: DiskAction, path: string) => void = () => {};
-  /** How often something is not in the system's cache any more. */
+  /** The probability that data have been evicted from the page cache. */
   evictedChance = 0;
   /** How many operations have failed since this was last set to 0. */
   errors = 0;
   /**
-   * Until when reads find nothing in the system's cache, because the machine has just started. Logs are small here, and
-   * would all be checked before their node serves.
+   * Until this time, reads miss the page cache, because the machine has just started. Logs are small here, so otherwise
+   * all of them would be checked before their node serves.
    */
   coldUntilUs = 0;
-  /** When the slowest operation so far will have been done. */
+  /** When the slowest operation so far will finish. */
   busyUntilUs = 0;
   readonly #prng: Prng;
 
@@ -76,7 +76,7 @@ export class DiskFaults {
     return fails;
   }
 
-  /** How long an asynchronous operation takes that begins now. */
+  /** The duration of an asynchronous operation that begins now. */
   latencyUs(action: "read" | "sync", nowUs: number): number {
     const { syncUs, readUs, stallChance, stallUs } = this.conduct;
     const [from, to] = action === "sync" ? syncUs : nowUs < this.coldUntilUs ? COLD_READ_US : readUs;
@@ -84,7 +84,7 @@ export class DiskFaults {
     return stallChance > 0 && this.#prng.chance(stallChance) ? us + stallUs : us;
   }
 
-  /** Whether the system forgets what it has just failed to sync. */
+  /** Whether the operating system drops the data that it has just failed to sync. */
   forgets(): boolean {
     return this.conduct.forgetChance > 0 && this.#prng.chance(this.conduct.forgetChance);
   }

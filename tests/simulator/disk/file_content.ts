@@ -1,7 +1,7 @@
 /**
- * The content of a file: what reads return, and which part of it is not on the disk yet. A power cut reverts
- * everything that is not, but some of it may have reached the disk after all: a prefix, the last write incomplete, or
- * any sectors in any order.
+ * The content of a file: what reads return, and which part of it is not on the disk yet. A power cut reverts the
+ * unsynced part, but some of it may have reached the disk after all: a prefix, a torn last write, or any sectors in any
+ * order.
  */
 
 import type { Prng } from "../../../src/core/prng.ts";
@@ -15,7 +15,7 @@ interface Change {
   readonly sizeBefore: number;
   /** The previous bytes, from `at` on. */
   readonly replaced: Uint8Array;
-  /** The system has given up on it after a failed sync: no later sync will write it. */
+  /** The operating system has dropped this change after a failed sync: no later sync will write it. */
   dropped: boolean;
 }
 
@@ -26,7 +26,7 @@ const nothing = new Uint8Array(0);
 
 export class FileContent {
   modifiedMs = 0;
-  /** Whether reads come from the disk itself, and never again from what the system has in its cache. */
+  /** Whether reads come from the disk itself, and never again from the page cache. */
   isEvicted = false;
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(0);
   #size = 0;
@@ -38,7 +38,7 @@ export class FileContent {
     return this.#size;
   }
 
-  /** How many changes there ever were: {@link sync} takes it to say up to where. */
+  /** The total number of changes so far: pass it to {@link sync} to say how far to sync. */
   get changeCount(): number {
     return this.#firstChange + this.#changes.length;
   }
@@ -75,7 +75,7 @@ export class FileContent {
     return this.#changes.length === 0;
   }
 
-  /** What a power cut would surely leave; a copy unless that is all. */
+  /** The content that would certainly survive a power cut; a copy unless all of the content is durable. */
   durable(): Uint8Array {
     if (this.isDurable) return this.view();
     let bytes = this.view().slice();
@@ -94,14 +94,16 @@ export class FileContent {
     if (done === 0) return;
     const lost = this.#changes.slice(0, done).filter((change) => change.dropped);
     const rest = this.#changes.slice(done);
-    // Data that the system could not write hide those on the disk, unless they are overwritten.
+    // Data that the operating system failed to write hide the data on the disk, unless they are overwritten.
     const covered = this.#changes.slice(0, done).filter((change) => !change.dropped);
     const kept = lost.filter((change) => !covered.some((other) => overlap(change, other)));
     this.#changes = [...kept, ...rest];
     this.#firstChange = count - kept.length;
   }
 
-  /** A sync of everything up to change number `count` has failed, and the system forgets that it had to be written. */
+  /**
+   * A sync up to change number `count` has failed, and the operating system forgets that these changes are unwritten.
+   */
   dropUnsynced(count: number): void {
     for (let index = 0; index < count - this.#firstChange; index++) this.#changes[index]!.dropped = true;
   }

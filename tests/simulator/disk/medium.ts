@@ -15,7 +15,7 @@ export interface Place {
 
 export class Medium {
   root = new Directory();
-  /** How much fits, in bytes. */
+  /** The capacity, in bytes. */
   capacityBytes: number;
   /** The bytes of all files that have a name. */
   usedBytes = 0;
@@ -31,7 +31,7 @@ export class Medium {
     return Math.max(0, this.capacityBytes - this.usedBytes);
   }
 
-  /** What is at `path`, if there is anything. */
+  /** The entry at `path`, if there is one. */
   entryAt(path: string): Entry | undefined {
     let entry: Entry | undefined = this.root;
     for (const name of namesOf(path)) {
@@ -73,14 +73,14 @@ export class Medium {
     if (this.#locks.get(directory) === holder) this.#locks.delete(directory);
   }
 
-  /** Cuts a file durably, as somebody else than the node does. */
+  /** Truncates a file durably, as an actor other than the node would. */
   cutFile(file: FileContent, size: number): void {
     this.usedBytes -= file.size - size;
     file.truncate(size);
     file.sync(file.changeCount);
   }
 
-  /** Removes a file or a directory in the same way. */
+  /** Removes a file or a directory durably, as an actor other than the node would. */
   removeEntry(parent: Directory, name: string): void {
     const entry = parent.get(name)!;
     for (const [, file] of entry instanceof Directory ? entry.files("") : [[name, entry] as const]) {
@@ -105,7 +105,7 @@ export class Medium {
   }
 }
 
-/** Paths are few and asked for again and again. */
+/** A cache: there are few paths, and they are looked up again and again. */
 const knownNames = new Map<string, readonly string[]>();
 const MAX_KNOWN = 10_000;
 

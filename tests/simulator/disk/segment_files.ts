@@ -7,7 +7,7 @@ import { FileContent } from "./file_content.ts";
 
 /** A batch with a right checksum. */
 export interface FileBatch {
-  /** The same for the copies of a batch on all replicas. */
+  /** Equal for the copies of a batch on all replicas. */
   readonly identity: string;
   readonly nextOffset: number;
   readonly position: number;
@@ -17,7 +17,7 @@ export interface FileBatch {
 export interface SegmentFile {
   readonly name: string;
   readonly content: FileContent;
-  /** Up to the first bytes that are no sound batch. */
+  /** The batches up to the first bytes that are not a valid batch. */
   readonly batches: readonly FileBatch[];
 }
 

@@ -17,7 +17,7 @@ import { FileContent } from "./file_content.ts";
 import type { Medium, Place } from "./medium.ts";
 import { SimFile } from "./sim_file.ts";
 
-/** The machine and the process that a disk is of. */
+/** The machine and the process that a disk belongs to. */
 export interface DiskWorld {
   readonly scheduler: Scheduler;
   readonly medium: Medium;
@@ -36,7 +36,7 @@ function parentPath(path: string): string {
 export class SimDisk implements Disk {
   readonly world: DiskWorld;
   readonly #medium: Medium;
-  /** Two at once would share `path.tmp`. */
+  /** Two concurrent writes would share `path.tmp`. */
   readonly #atomicWrites = new WritesInTurn();
 
   constructor(world: DiskWorld) {
@@ -45,8 +45,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Lets an operation begin: it may fail, or crash the machine. `halfWay` is what a process that is killed right there
-   * has done of it.
+   * Begins an operation, which may fail or crash the machine. `halfWay` is the part of the operation that is done if
+   * the process is killed at this point.
    */
   begin(action: DiskAction, verb: string, path: string, halfWay?: () => void): void {
     const { life, faults, scheduler } = this.world;
@@ -129,7 +129,7 @@ export class SimDisk implements Disk {
     try {
       this.remove(path);
     } catch {
-      // The error that made it useless says more.
+      // The error that made it unusable is more informative.
     }
   }
 
@@ -180,7 +180,7 @@ export class SimDisk implements Disk {
     this.begin("names", "remove", path);
     if (this.#medium.entryAt(path) === undefined) return;
     const place = this.#medium.find("remove", path);
-    // A tree goes name by name, and a crash may come between.
+    // A tree is removed entry by entry, and a crash may happen in between.
     if (place.entry instanceof Directory) {
       for (const [name] of place.entry.entries()) this.remove(`${path}/${name}`);
     }

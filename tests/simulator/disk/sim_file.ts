@@ -63,7 +63,7 @@ export class SimFile implements DiskFile {
     return this.#content.read(target, position);
   }
 
-  /** What the system reads that sends the file: it may have been closed meanwhile. */
+  /** The read that the operating system does to send the file, which may have been closed meanwhile. */
   readSent(target: Uint8Array, position: number): number {
     this.#disk.begin("read", "send", this.path);
     return this.#content.read(target, position);
@@ -81,7 +81,7 @@ export class SimFile implements DiskFile {
     this.#cut(size);
   }
 
-  /** It may be closed meanwhile. */
+  /** The file may be closed meanwhile. */
   async shrink(size: number): Promise<void> {
     this.#mustBeOpen("truncate");
     await this.#disk.pause("sync", this.path);
@@ -125,7 +125,7 @@ export class SimFile implements DiskFile {
   }
 }
 
-/** Reads part of a file as it is when that is sent. */
+/** Reads part of a file as it is at the time of sending. */
 export function readSent(file: DiskFile, target: Uint8Array, position: number): number {
   assert(file instanceof SimFile, "a file that is sent is one of this machine");
   return file.readSent(target, position);

@@ -69,8 +69,8 @@ export class ClusterFaults {
   }
 
   /**
-   * The active controller is gone, the others reach each other so slowly that several stand for election at the same
-   * time, and some of them crash while they write down their votes.
+   * The active controller ends, the others reach each other so slowly that several become candidates at the same time,
+   * and some of them crash while they persist their votes.
    */
   electionRace(prng: Prng): void {
     const { nodes, activeController: active } = this.#cluster;
@@ -101,8 +101,8 @@ export class ClusterFaults {
   }
 
   /**
-   * A leader ends while one of its followers is behind, and the next leader ends soon after that: what the one had
-   * and the other had not must not have been shown to anybody.
+   * A leader ends while one of its followers is behind, and the next leader ends soon afterwards. Records that only one
+   * of the two had must not have been shown to any client.
    */
   leaderAfterLeader(prng: Prng): void {
     const topics = [...this.#cluster.newestImage?.topics.byName.values() ?? []];
@@ -135,8 +135,8 @@ export class ClusterFaults {
   }
 
   /**
-   * One node is paused until it is out of sync, a second one loses data, and as soon as that is back the rest end:
-   * now no node that has lost data may lead.
+   * One node is paused until it is out of sync, a second one loses data, and as soon as the second one is back the
+   * other nodes end: now no node that has lost data may lead.
    */
   relapse(node: SimNode, prng: Prng): void {
     const others = this.#cluster.staying.filter((each) => each !== node);
@@ -183,8 +183,9 @@ export class ClusterFaults {
   }
 
   /**
-   * A node returns with an empty disk. Named voters may not, because the loss of their votes could not be detected.
-   * Neither may one of two voters, as while a cluster grows, because the other has no majority alone.
+   * A node returns with an empty disk. This excludes configured voters, because the loss of their votes could not be
+   * detected. It also excludes one of only two voters, as while a cluster grows, because the other has no majority
+   * alone.
    */
   wipe(node: SimNode, prng: Prng): void {
     const { plan, loses, nodes } = this.#cluster;

@@ -27,7 +27,7 @@ interface Target {
   readonly replica: Partition;
   readonly directory: Directory;
   readonly files: readonly SegmentFile[];
-  /** Whether these batches may go. */
+  /** Whether these batches may be destroyed. */
   readonly areSpare: (batches: readonly FileBatch[]) => boolean;
 }
 
@@ -54,7 +54,8 @@ export class DamageFaults {
     const batch = committed.length === 0 ? null : prng.pick(committed);
     if (batch === null || !target.areSpare([batch])) return;
     const { position, endPosition } = batch;
-    // No checksum covers the offset and the epoch. Only neighbours without gaps and of one epoch show a wrong one.
+    // No checksum covers the offset and the epoch. A wrong value shows only between gapless neighbours of the same
+    // epoch.
     const from = position + (hasWitnesses(target, batch) ? 0 : MAGIC_AT);
     const at = from + prng.below((prng.chance(0.5) ? position + BATCH_HEADER_BYTES : endPosition) - from);
     const { content } = file;
@@ -63,7 +64,7 @@ export class DamageFaults {
     this.#flip(target, { name: file.name, content, at }, prng);
   }
 
-  /** Stops or kills a node, takes records from one of its logs, and starts it again. */
+  /** Stops or kills a node, removes records from one of its logs, and starts the node again. */
   loseFile(node: SimNode, prng: Prng): void {
     const replica = this.#choose(node, prng);
     if (replica === null || !this.#cluster.mayEnd(node, "process")) return;
@@ -125,7 +126,7 @@ export class DamageFaults {
     prng: Prng,
   ): void {
     const bit = prng.below(8);
-    // While the system has it in its cache, the damage is invisible.
+    // While the file is in the page cache, the damage is invisible.
     content.isEvicted = true;
     content.view()[at]! ^= 1 << bit;
     this.#world.scheduler.note(node.machine.host, "rots", `${replica.log.name}/${name}`, at, bit);
@@ -161,7 +162,7 @@ export class DamageFaults {
   }
 }
 
-/** Whether the batches before and behind one have its epoch, in a log that has no gaps. */
+/** Whether the batches before and after a batch have the same epoch as it has, in a log without gaps. */
 function hasWitnesses({ files, replica }: Target, batch: FileBatch): boolean {
   const all = files.flatMap(({ batches }) => batches);
   const at = all.indexOf(batch);

@@ -17,7 +17,7 @@ import { loseObjects } from "./missing_objects.ts";
 import { RestoredCopies } from "./restored_copies.ts";
 import { isStoreKind, troubleStore } from "./store_faults.ts";
 
-/** What is in the names of files that are written seldom: nothing else would crash in the middle of that. */
+/** Parts of the names of rarely written files: otherwise no crash would hit the middle of such a write. */
 const RARE_FILES = [".cleaned", ".swap", ".snapshot", "checkpoint"] as const;
 
 export class FaultInjector {
@@ -133,17 +133,17 @@ export class FaultInjector {
     "lost-datagrams": (node, prng) => this.#loseDatagrams(node, prng),
   };
 
-  /** Ends a process at once, with the power of its machine if what that loses was not promised to last. */
+  /** Ends a process at once. Also cuts the machine's power, if no guarantee covers the data that this loses. */
   crash(node: SimNode, how: Death, prng: Prng): void {
     if (this.#end(node, how)) this.revive(node, prng);
   }
 
-  /** The same, and starts the next process at once. */
+  /** Crashes a process, and starts the next one at once. */
   bounce(node: SimNode, prng: Prng): void {
     if (this.#end(node, prng.pick(["process", "power"]))) this.startLater(node, prng.pick([1, 10, 50]));
   }
 
-  /** Whether the process has ended: not if it has before, or if nothing of it may be lost. */
+  /** Returns whether this call ended the process: false if it had already ended, or if none of its data may be lost. */
   #end(node: SimNode, how: Death): boolean {
     if (node.state === "down") return false;
     const possible = how === "power" && this.#cluster.mayEnd(node, "power") ? "power" : "process";
@@ -177,7 +177,7 @@ export class FaultInjector {
     };
   }
 
-  /** Crashes as soon as a client has been told that something was done: it must have been by then. */
+  /** Crashes as soon as a client gets a confirmation: the confirmed work must be done by then. */
   #crashAfterAnswer(node: SimNode, prng: Prng, what: Promised = prng.pick(promises)): void {
     const count = 1 + prng.below(prng.pick([1, 3]));
     const how = prng.pick(["process", "power", "power", "power"] as const);
@@ -211,7 +211,7 @@ export class FaultInjector {
     this.#startAfter("stopping", node, onStarted);
   }
 
-  /** Starts a node that is down when it has left a state. */
+  /** Once a node has left a state, starts the node if it is down. */
   #startAfter(state: NodeState, node: SimNode, onStarted: () => void = () => {}): void {
     this.when(() => node.state !== state, { everyMs: 500 }, () => {
       if (node.state === "down") node.start();
@@ -336,7 +336,7 @@ export class FaultInjector {
     });
   }
 
-  /** Lets a machine stand still, one of the clients' too. */
+  /** Pauses a machine, which may be a client's machine. */
   #pause(prng: Prng): void {
     const { life } = prng.pick(this.#world.machines);
     if (life === null) return;

@@ -73,7 +73,7 @@ export function isFaultKind(text: string): text is FaultKind {
   return Object.hasOwn(meanIntervalMs, text);
 }
 
-/** After these, a request may arrive long after its sender has sent it again. */
+/** After these faults, a request may arrive long after its sender has retried it. */
 export const latecomers: ReadonlySet<FaultKind> = new Set<FaultKind>([
   "partition",
   "reset",

@@ -14,7 +14,7 @@ import type { FaultInjector } from "./fault_injector.ts";
 /** How long a fault waits for its trigger, in microseconds. */
 const TRIGGER_TIMEOUT_US = 5e6;
 
-/** How long a leader does not hear what was decided: longer than it waits for that, and than followers may lag. */
+/** How long a leader does not learn of the decision: longer than its timeout, and longer than followers may lag. */
 const SILENCE_MS = 12_000;
 
 /** A fault that waits for its trigger. */
@@ -27,7 +27,7 @@ interface Ambush {
 /** A leader's request to add a replica to the ISR. */
 interface Expansion {
   readonly joining: SimNode;
-  /** The machines of those who are in sync already. */
+  /** The machines of the replicas that are already in sync. */
   readonly inSync: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export class MessageFaults implements Eavesdropper {
   #join: Ambush | null = null;
   #decision: Ambush | null = null;
   #farewell: Ambush | null = null;
-  /** Until when a request that is late must find the others undisturbed. */
+  /** Until this time, the other nodes must stay undisturbed for a delayed request. */
   #lateUntilUs = 0;
 
   constructor(world: World, cluster: SimCluster, injector: FaultInjector) {
@@ -60,15 +60,15 @@ export class MessageFaults implements Eavesdropper {
     return true;
   }
 
-  /** All is well from now on. */
+  /** Ends these faults. */
   end(): void {
     this.#vote = this.#join = null;
     this.#decision = this.#farewell = null;
   }
 
   /**
-   * The active controller is started anew while two other voters cannot reach each other, so that both ask the rest
-   * for their votes in the same epoch; a node may end right after its vote, and be asked again.
+   * The active controller restarts while two other voters cannot reach each other, so that both request votes in the
+   * same epoch. A node may end right after its vote, and then get another vote request.
    */
   rivals(prng: Prng): void {
     const { nodes, activeController: active } = this.#cluster;
@@ -93,9 +93,8 @@ export class MessageFaults implements Eavesdropper {
   }
 
   /**
-   * A request to the controller is under way for so long that it arrives when all has changed: the leader has sent it
-   * again, and the replica that was to join an ISR is out of it once more, or has lost its data; or a broker that
-   * wanted to stop is back.
+   * A request to the controller is delayed until the situation has changed: the leader has retried it, and the replica
+   * that was to join an ISR is out of it again or has lost its data; or a broker that wanted to stop is back.
    */
   lateRequest(node: SimNode, prng: Prng): void {
     if (this.#world.scheduler.nowUs < this.#lateUntilUs) return;
@@ -115,8 +114,9 @@ export class MessageFaults implements Eavesdropper {
   }
 
   /**
-   * The controller takes a replica into an ISR, but the old members hear nothing from the others any more, not even
-   * that. Until the leader knows what was decided it must wait for the newcomer, who may well lead by now.
+   * The controller adds a replica to an ISR, but the old members receive nothing from the other nodes any more, not
+   * even this decision. Until the leader learns the decision it must wait for the new member, which may be the leader
+   * by now.
    */
   lostAnswer(node: SimNode, prng: Prng): void {
     // A broker that comes back joins the ISRs again.
@@ -150,7 +150,7 @@ export class MessageFaults implements Eavesdropper {
     },
   ): void {
     if (prng.chance(0.5)) {
-      // Longer than a heartbeat is waited for, so that it is sent again, and than a follower may lag.
+      // Longer than the heartbeat timeout, so that the heartbeat is retried, and longer than a follower may lag.
       const lateUs = 1000 * (5000 + prng.below(3000));
       outgoing.stall(lateUs);
       this.#lateUntilUs = this.#world.scheduler.nowUs + lateUs + 1e6;

@@ -1,4 +1,4 @@
-/** Objects disappear from the store. One good copy of each batch is left, there or on the disks. */
+/** Objects disappear from the store. One good copy of each batch is left, in the store or on the disks. */
 
 import type { Prng } from "../../../src/core/prng.ts";
 import { claimKey } from "../../../src/tier/history/claim.ts";
@@ -49,7 +49,7 @@ export function loseObjects(cluster: SimCluster, injector: FaultInjector, prng: 
     for (const part of SEGMENT_PARTS) bucket.unlist(segments[0]! + part, UNLISTED_US);
     return;
   }
-  // A disk gives a segment up only after it has asked the store for it.
+  // A node deletes a local segment only after it has requested that segment from the store.
   const onDisks = segments.filter((key) =>
     !bucket.asked.has(key + LOG) &&
     !cluster.mayBeStored(partition.topicId, partition.index, baseOffsetOf(key))
@@ -62,7 +62,7 @@ export function loseObjects(cluster: SimCluster, injector: FaultInjector, prng: 
   for (const part of prng.pick(LOSSES)) bucket.remove(key + part);
 }
 
-/** The segment is there under another id, and its own batches are gone. */
+/** The segment exists under another id, and the batches under its own id are gone. */
 function replaceByTwin(bucket: Bucket, key: string, prng: Prng): void {
   const twin = key.slice(0, -22) + newObjectId(fieldsOfId(idOfKey(key)!)!, prng);
   for (const part of SEGMENT_PARTS) bucket.objects.set(twin + part, bucket.objects.get(key + part)!);

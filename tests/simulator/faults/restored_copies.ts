@@ -1,4 +1,4 @@
-/** Copies that come back: the disk of one node, and what a store has from the time that a restore has discarded. */
+/** Restored copies: the disk of one node, and the store's objects from the period that a restore has discarded. */
 
 import type { Prng } from "../../../src/core/prng.ts";
 import { storeUseOf } from "../../../src/metadata/store_use.ts";
@@ -51,8 +51,8 @@ export class RestoredCopies {
   }
 
   /**
-   * The store gets what another copy of the cluster has stored in a term of its own: other records at the same offsets,
-   * later starts, and perhaps the claim that it released when it stopped.
+   * Adds to the store the objects that another copy of the cluster wrote in a term of its own: different records at the
+   * same offsets, later start offsets, and perhaps the claim that it released when it stopped.
    */
   addOtherHistory(prng: Prng): void {
     const { bucket, newestImage: image } = this.#cluster;
@@ -74,15 +74,15 @@ export class RestoredCopies {
   }
 
   /**
-   * All nodes start from snapshots of this moment. The original has gone on in the same term, and has stored segments
-   * behind the ends of the logs, with the leader epochs that the copy will use too.
+   * All nodes start from snapshots of this moment. The original cluster has continued in the same term, and has stored
+   * segments beyond the log end offsets, with the leader epochs that the copy will use too.
    */
   restoreCluster(prng: Prng): void {
     const { bucket, newestImage: image, staying } = this.#cluster;
     const term = image === null ? undefined : storeUseOf(image).terms.at(-1);
     const mayEnd = (node: SimNode) => node.state === "up" && this.#cluster.mayEnd(node, "process");
     if (bucket === null || term === undefined || !this.#cluster.isWhole || !staying.every(mayEnd)) return;
-    // An empty log goes on behind whatever its store has.
+    // An empty log continues after whatever its store has.
     const partitions = tieredPartitions(this.#cluster).filter(({ isEverywhere }) => isEverywhere);
     for (const node of staying) node.crash("process");
     for (const { partition, endOffset: baseOffset, leaderEpoch } of partitions) {

@@ -1,4 +1,4 @@
-/** What goes wrong with the object store of a cluster, each for a while. */
+/** Temporary faults of the object store of a cluster. */
 
 import type { Prng } from "../../../src/core/prng.ts";
 import type { Bucket } from "../store/bucket.ts";
@@ -6,7 +6,7 @@ import { soundStore, type StoreConduct } from "../store/store_conduct.ts";
 import type { FaultInjector } from "./fault_injector.ts";
 import type { FaultKind, StoreKind } from "./fault_kinds.ts";
 
-/** How long a store is in trouble, in milliseconds: shorter and longer than its clients wait between two tries. */
+/** How long a store fault lasts, in milliseconds: shorter and longer than the retry back-off of its clients. */
 const TROUBLES_MS = [300, 2000, 8000] as const;
 
 const troubles: Readonly<Record<StoreKind, (prng: Prng) => Partial<StoreConduct>>> = {
@@ -26,7 +26,7 @@ export function isStoreKind(kind: FaultKind): kind is StoreKind {
   return Object.hasOwn(troubles, kind);
 }
 
-/** Begins a trouble of the store, which may have others at the same time. */
+/** Begins a store fault; other store faults may be active at the same time. */
 export function troubleStore(
   bucket: Bucket | null,
   kind: StoreKind,

@@ -5,14 +5,14 @@ import type { Moment } from "./partition_history.ts";
 
 /** The commits of one group for one partition. */
 interface Commits {
-  /** The highest that was acknowledged and cannot be lost by now; -1 for none. */
+  /** The highest acknowledged offset that can no longer be lost; -1 for none. */
   acked: number;
   powerCuts: number;
-  /** All that was ever tried. */
+  /** All offsets that clients have ever tried to commit. */
   readonly tried: Set<number>;
 }
 
-/** Members commit only forwards, and from where the group was: then what is committed never moves back. */
+/** Members commit only forwards, starting from the group's position, so a committed offset never moves back. */
 export class CommittedOffsets {
   readonly #findings: Findings;
   readonly #now: () => Moment;
@@ -39,7 +39,7 @@ export class CommittedOffsets {
     return commits;
   }
 
-  /** What a request must find now. */
+  /** The lowest offset that a request may get now. */
   floorOf(key: string): number {
     return this.#of(key).acked;
   }
@@ -54,12 +54,15 @@ export class CommittedOffsets {
     commits.acked = Math.max(commits.acked, offset);
   }
 
-  /** The log ends before what was committed: the next member begins further back. */
+  /** The log ends before the committed offset: the next member begins further back. */
   onReset(key: string): void {
     this.#of(key).acked = -1;
   }
 
-  /** A client was told the committed offset, -1 for none; when it asked, `floor` had to be there. */
+  /**
+   * A client has fetched the committed offset, -1 for none. `floor` was the lowest valid value at the time of the
+   * request.
+   */
   onFetched(key: string, offset: number, asked: { readonly floor: number; readonly since: Moment }): void {
     if (!this.#isDurable() && asked.since.powerCuts < this.#now().powerCuts) return;
     this.#findings.require(

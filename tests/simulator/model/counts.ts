@@ -1,6 +1,6 @@
 /**
- * What is known of a stream program that counts the records of each word. The results of a word are 1, 2, 3 and so on,
- * and each says which record it was made of: a lost or doubled result, or a store that went back, breaks that.
+ * The model of a stream program that counts the records of each word. The results of a word are 1, 2, 3 and so on, and
+ * each names its source record. A lost or duplicate result, or a store that rolled back, breaks this sequence.
  */
 
 import type { Findings } from "../findings.ts";
@@ -15,7 +15,7 @@ export interface Count {
 
 interface Sent {
   readonly word: string;
-  /** In which round without faults it was sent; -1 for none. */
+  /** The fault-free round in which the record was sent; -1 for none. */
   readonly round: number;
   /** How it was counted, as `word 3`; null before. */
   counted: string | null;
@@ -27,7 +27,7 @@ export class Counts {
   readonly #sent = new Map<string, Sent>();
   /** The names of records that were acknowledged, and that no result has counted yet. */
   readonly uncounted = new Set<string>();
-  /** The last round of which a record was counted, by word. */
+  /** For each word, the last round from which a record was counted. */
   readonly #rounds = new Map<string, number>();
 
   constructor(findings: Findings, words: readonly string[]) {
@@ -48,7 +48,7 @@ export class Counts {
     if (this.#sent.get(name)!.counted === null) this.uncounted.add(name);
   }
 
-  /** A committed result was read; the one before it of the same word in that partition was `before`, 0 for none. */
+  /** A committed result was read. `before` is the previous count of the same word in that partition, 0 for none. */
   onCounted({ word, count, name }: Count, before: number, place: string): void {
     const what = () => `${place}: ${name} is number ${count} of "${word}"`;
     this.#findings.require(

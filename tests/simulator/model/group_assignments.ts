@@ -2,7 +2,7 @@
 
 import type { Findings } from "../findings.ts";
 
-/** A member as it knows itself. */
+/** A member's own view of its state. */
 export interface AssignedMember {
   readonly groupId: string;
   readonly generation: number;

@@ -38,7 +38,7 @@ export class Jobs {
   readonly #ended = new Set<string>();
   /** When the broker confirmed that a job is accepted, and in which epoch. */
   readonly #accepted = new Map<string, { readonly atUs: number; readonly leaderEpoch: number }>();
-  /** By what only one worker may have at a time: a record, or a key. */
+  /** Keyed by the thing that only one worker may hold at a time: a record, or a key. */
   readonly #holds = new Map<string, Hold[]>();
   /** The deliveries of jobs without a due time, by key. */
   readonly #ordered = new Map<string, Delivery[]>();
@@ -85,7 +85,7 @@ export class Jobs {
     addTo(this.#ordered, key, delivery);
   }
 
-  /** The broker has taken an acknowledgement, which was sent at `untilUs`, before the lock could expire. */
+  /** The broker has accepted an acknowledgement that was sent at `untilUs`, before the lock could expire. */
   onHeld(hold: Hold, acceptedUs: number | null): void {
     const { job, leaderEpoch, receivedUs, untilUs } = hold;
     if (leaderEpoch < 0) return;

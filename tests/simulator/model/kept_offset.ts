@@ -9,13 +9,13 @@ export const NONE = -1;
 export class KeptOffset {
   readonly #label: string;
   readonly #findings: Findings;
-  /** Whether what was acknowledged may be gone since then. */
+  /** Whether an offset that was acknowledged at that moment may have been lost since. */
   readonly #mayBeLost: (since: Moment) => boolean;
-  /** What was last acknowledged, and when that was asked for. */
+  /** The last acknowledged offset, and when its request was sent. */
   #settled: { readonly offset: number; readonly since: Moment };
-  /** What was asked for without an answer: it may be done at any time. */
+  /** The offsets of requests without a response: they may take effect at any time. */
   readonly open = new Set<number>();
-  /** All that was ever asked for. */
+  /** The offsets of all requests so far. */
   readonly #tried = new Set<number>([NONE]);
 
   constructor(
@@ -29,7 +29,7 @@ export class KeptOffset {
     this.#settled = { offset: NONE, since: options.since };
   }
 
-  /** An offset, or {@link NONE}, is asked for. */
+  /** Records a request that sets an offset, or {@link NONE}. */
   onTried(offset: number): void {
     this.#tried.add(offset);
   }

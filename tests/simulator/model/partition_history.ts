@@ -9,7 +9,7 @@
 import type { Findings } from "../findings.ts";
 import { isTombstone, keyOfName } from "./record_values.ts";
 
-/** How often what the promises depend on has happened. */
+/** The counts of the events that guarantees depend on. */
 export interface Moment {
   readonly powerCuts: number;
   /** How often the process of the partition's node has ended. */
@@ -25,13 +25,13 @@ interface SentRecord {
   fate: Fate;
   /** How often it was sent. */
   attempts: number;
-  /** Where it is known to be; -1 when it is not. */
+  /** The known offset of the record; -1 when unknown. */
   offset: number;
-  /** How often the power had been cut when that became known. */
+  /** The number of power cuts when the offset became known. */
   powerCuts: number;
   /** When it was acknowledged, in virtual microseconds; Infinity before. */
   ackedUs: number;
-  /** What the producer wrote into it, in Unix milliseconds. */
+  /** The timestamp that the producer gave the record, in Unix milliseconds. */
   readonly timestampMs: number;
 }
 
@@ -44,17 +44,17 @@ export interface ReadRecord {
 /** The bounds of the partition in a response. */
 export interface Bounds {
   readonly highWatermark: number;
-  /** -1 when the leader does not know it yet, because remote storage has not answered. */
+  /** -1 when the leader does not know it yet, because remote storage has not responded. */
   readonly logStartOffset: number;
 }
 
-/** What an answer may not be below, as known when it was asked for. */
+/** The lower limits for the bounds in a response, as known when the request was sent. */
 export interface BoundFloors extends Bounds {
-  /** All below was deleted by then. */
+  /** All records below this offset were deleted by then. */
   readonly goneBelow: number;
 }
 
-/** Up to where something is replicated, and the leader epoch in which that was told. */
+/** The offset up to which records are replicated, and the leader epoch in which it was reported. */
 export interface ReplicatedEnd {
   readonly offset: number;
   readonly leaderEpoch: number;
@@ -72,15 +72,15 @@ export class PartitionHistory {
   readonly isDurable: boolean;
   /** The topic is deleted, or about to be: nothing is promised any more. */
   closed = false;
-  /** The highest offset that anybody asked to delete below; Infinity when the broker may delete by itself. */
+  /** The highest offset in any deletion request; Infinity when the broker may delete records by itself. */
   deletedBelow = 0;
-  /** The highest offset that a client has asked to delete below. */
+  /** The highest offset in a client's deletion request. */
   askedBelow = 0;
   /** The highest offset in a confirmed deletion, which is permanent. */
   #goneBelow = 0;
   readonly #compacts: boolean;
   readonly #dropsTombstones: boolean;
-  /** There is one replica, so that its disk holds all that counts. */
+  /** Whether there is only one replica, so that only its disk counts. */
   readonly #isAlone: boolean;
   readonly #isUnmoved: boolean;
   readonly #findings: Findings;
@@ -88,9 +88,14 @@ export class PartitionHistory {
   readonly #sent = new Map<string, SentRecord>();
   readonly #byOffset = new Map<number, SentRecord>();
   #acknowledged = { end: 0, powerCuts: 0 };
-  /** What leaders have told, by leader epoch: another leader may not know yet how far the last one had got. */
+  /**
+   * The bounds that leaders have reported, by leader epoch: a new leader may not know yet how far the last one had got.
+   */
   readonly #floors = new Map<number, Floors>();
-  /** Below it everything was replicated; of which leader that was heard; lost with the power unless durable. */
+  /**
+   * The offset below which everything was replicated, and the leader epoch that reported it. A power cut may lose it
+   * unless the topic is durable.
+   */
   #end = { offset: 0, leaderEpoch: -1, powerCuts: 0 };
 
   constructor(
@@ -101,7 +106,7 @@ export class PartitionHistory {
       readonly compacts: boolean;
       readonly dropsTombstones: boolean;
       readonly replicationFactor: number;
-      /** One node has all of it. */
+      /** One node has the whole partition. */
       readonly isUnmoved: boolean;
     },
     findings: Findings,
@@ -118,7 +123,7 @@ export class PartitionHistory {
     this.#now = now;
   }
 
-  /** The offset behind the last record that was acknowledged and cannot be lost by now. */
+  /** The offset after the last acknowledged record that can no longer be lost. */
   get acknowledgedEnd(): number {
     const { powerCuts } = this.#now();
     if (this.#acknowledged.powerCuts !== powerCuts) {
@@ -160,7 +165,7 @@ export class PartitionHistory {
     for (const name of names) this.#sent.get(name)!.attempts++;
   }
 
-  /** What became of records that were sent, when it is not an acknowledgement. */
+  /** Records the outcome of sent records, when it is not an acknowledgement. */
   onFate(names: readonly string[], fate: "unknown" | "refused"): void {
     for (const name of names) {
       const record = this.#sent.get(name)!;
@@ -192,7 +197,7 @@ export class PartitionHistory {
     this.#acknowledged.end = Math.max(this.#acknowledged.end, baseOffset + names.length);
   }
 
-  /** A record was read; `since` is when it was asked for. */
+  /** A record was read; `since` is when the request was sent. */
   onRead(record: ReadRecord, since: Moment): void {
     const sent = this.#sent.get(record.name);
     if (sent !== undefined && this.#mayBeTwice(sent, record.offset)) sent.offset = -1;
@@ -200,10 +205,10 @@ export class PartitionHistory {
   }
 
   /**
-   * Whether a record may be at `offset` as well as where it was. Its producer has sent it again, and it was new to the
-   * leader: a broker that became a replica, or had fallen far behind, when the record was deleted has never seen it,
-   * nor its sequence. In Kafka too, what is known of producers comes with their records. A replica that has seen it
-   * both times, or only the first time, may lead later.
+   * Whether a record may be at `offset` as well as at its earlier offset. That happens when its producer retries it and
+   * the leader does not know it: a broker that became a replica, or was far behind, when the record was deleted has
+   * never seen the record or its sequence. In Kafka too, producer state comes with the records. A replica that has seen
+   * both copies, or only the first, may lead later.
    */
   #mayBeTwice({ attempts, offset: before }: SentRecord, offset: number): boolean {
     return !this.#isUnmoved && attempts > 1 && Math.min(before, offset) < this.deletedBelow;
@@ -218,7 +223,7 @@ export class PartitionHistory {
         () => `${name} was ${how} at ${offset}`,
       );
     }
-    // Somebody may have been told so before the power was cut.
+    // A client may have got this result before the power cut.
     if (this.#mayBeLost(since.powerCuts)) return;
     this.#require(
       record.fate !== "refused",
@@ -241,7 +246,7 @@ export class PartitionHistory {
     this.#byOffset.set(offset, record);
   }
 
-  /** Somebody asks to delete below an offset. */
+  /** A client requests the deletion of the records below an offset. */
   onDeleting(offset: number): void {
     this.askedBelow = Math.max(this.askedBelow, offset);
     this.deletedBelow = Math.max(this.deletedBelow, offset);
@@ -257,7 +262,7 @@ export class PartitionHistory {
     }
   }
 
-  /** The bounds that nothing told by the leader of an epoch from now on may be below. */
+  /** The lower limits for all bounds that the leader of an epoch reports from now on. */
   floorsOf(leaderEpoch: number): BoundFloors {
     const { highWatermark, logStartOffset } = this.#floorsOf(leaderEpoch);
     return { highWatermark, logStartOffset, goneBelow: this.#goneBelow };
@@ -265,14 +270,14 @@ export class PartitionHistory {
 
   #floorsOf(leaderEpoch: number): Floors {
     const { powerCuts, ends } = this.#now();
-    // One replica alone knows all of it, whatever its epoch.
+    // A single replica knows all earlier bounds, whatever its epoch.
     const key = this.#isAlone ? 0 : leaderEpoch;
     let floors = this.#floors.get(key);
     if (floors === undefined) {
       floors = { highWatermark: 0, logStartOffset: 0, powerCuts, ends };
       this.#floors.set(key, floors);
     }
-    // A log start offset is saved from time to time only, as in Kafka, and so is the high watermark of several.
+    // The log start offset is saved only periodically, as in Kafka. So is the high watermark, with several replicas.
     if (floors.ends < ends) floors.logStartOffset = 0;
     const isKept = this.#isAlone ? this.isDurable || floors.powerCuts === powerCuts : floors.ends === ends;
     if (!isKept) floors.highWatermark = 0;
@@ -281,7 +286,7 @@ export class PartitionHistory {
     return floors;
   }
 
-  /** The highest offset below which everything was known to be replicated, and in which epoch that was told. */
+  /** The highest offset below which everything was known to be replicated, and the epoch in which it was reported. */
   get replicatedEnd(): ReplicatedEnd {
     return this.#mayBeLost(this.#end.powerCuts) ? { offset: 0, leaderEpoch: -1 } : this.#end;
   }
@@ -291,7 +296,7 @@ export class PartitionHistory {
     this.#end = { offset, leaderEpoch, powerCuts: this.#now().powerCuts };
   }
 
-  /** The leader of an epoch was asked for the end, and `end` had to be there (KIP-207). */
+  /** The leader of an epoch has returned the latest offset, which must be at least `end` (KIP-207). */
   onLatest(latest: number, leaderEpoch: number, end: ReplicatedEnd): void {
     this.#require(
       latest >= end.offset || leaderEpoch < end.leaderEpoch || this.replicatedEnd.offset < end.offset,
@@ -300,7 +305,10 @@ export class PartitionHistory {
     );
   }
 
-  /** A client was told the bounds by the leader of an epoch, and when it asked the floors were `floors`. */
+  /**
+   * The leader of an epoch has returned the bounds to a client. `floors` are the lower limits at the time of the
+   * request.
+   */
   onBounds(
     bounds: Bounds,
     asked: { readonly floors: BoundFloors; readonly since: Moment; readonly leaderEpoch: number },
@@ -342,8 +350,8 @@ export class PartitionHistory {
   }
 
   /**
-   * A client was told which record is the first that is not older than `timestampMs`; offset -1 for none. When it
-   * asked, everything below `highWatermark` was there.
+   * A client has looked up the first record that is not older than `timestampMs`; the offset is -1 for none. At the
+   * time of the request, all records below `highWatermark` existed.
    */
   onSearched(
     timestampMs: number,
@@ -369,7 +377,7 @@ export class PartitionHistory {
     }
   }
 
-  /** Holds the whole log against everything that is known. */
+  /** Checks the whole log against all known facts. */
   checkLog(log: readonly ReadRecord[], bounds: Bounds): void {
     const since = this.#now();
     const names = new Set<string>();
@@ -392,7 +400,7 @@ export class PartitionHistory {
     else this.#checkLost(names, bounds.logStartOffset);
   }
 
-  /** What one producer has sent in order is there in order. */
+  /** Records that one producer sent in order must be in the log in that order. */
   #checkOrder(log: readonly ReadRecord[]): void {
     const last = new Map<string, number>();
     for (const { name, offset } of log) {
@@ -407,7 +415,7 @@ export class PartitionHistory {
     }
   }
 
-  /** Whatever is gone of a compacted log has been replaced by something that is there. */
+  /** Every record that is missing from a compacted log must have been replaced by a record that is present. */
   #checkCompacted(log: readonly ReadRecord[]): void {
     const there = new Set(log.map(({ name }) => name));
     const lastOffsets = new Map(log.map(({ name, offset }) => [keyOfName(name), offset]));
@@ -422,7 +430,7 @@ export class PartitionHistory {
     }
   }
 
-  /** Whether a tombstone of a key may be, or have been, at or behind an offset. */
+  /** Whether a tombstone of a key may be, or may have been, at or after an offset. */
   #isBuried(key: string, offset: number): boolean {
     for (const record of this.#sent.values()) {
       const isOfKey = isTombstone(record.name) && keyOfName(record.name) === key;

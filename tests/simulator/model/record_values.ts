@@ -6,7 +6,7 @@
 import { decodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import type { Prng } from "../../../src/core/prng.ts";
 
-/** A value: the producer's name, a number that goes up, and padding that both determine. */
+/** A value: the producer's name, an increasing number, and padding derived from both. */
 export function makeValue(producer: string, number: number, prng: Prng): string {
   const length = prng.chance(0.02) ? prng.below(20_000) : prng.below(300);
   return `${producer}/${number}/${length}|${padding(number, length)}`;
@@ -14,12 +14,12 @@ export function makeValue(producer: string, number: number, prng: Prng): string 
 
 const BAR = "|".charCodeAt(0);
 
-/** The name of a value, which is all but its padding. */
+/** The name of a value: the value without its padding. */
 export function nameOfValue(value: string): string {
   return value.slice(0, value.indexOf("|"));
 }
 
-/** The name of a value that was read; null when it is not whole. */
+/** The name of a value that was read; null when the value is corrupt. */
 export function nameOfBytes(bytes: Uint8Array): string | null {
   const end = bytes.indexOf(BAR);
   if (end < 0) return null;
@@ -37,8 +37,8 @@ export function isTombstone(name: string): boolean {
 }
 
 /**
- * The key of the record with a value's name: one of a few, so that compaction has something to do, or one that is soon
- * used no more, so that there are last records that compaction must keep.
+ * The key of the record with this name. It is either one of a few keys, so that compaction has work to do, or a
+ * short-lived key, so that there are last records that compaction must keep.
  */
 export function keyOfName(name: string): string {
   const number = Number(name.split("/")[1]);

@@ -1,4 +1,4 @@
-/** What clients know of the topics there are. */
+/** The topics as clients know them. */
 
 import type { Findings } from "../findings.ts";
 
@@ -8,34 +8,34 @@ type Existence = "creating" | "present" | "deleting" | "absent";
 export interface TopicKind {
   /** Whether the broker may remove old records by itself. */
   readonly expires: boolean;
-  /** Whether records go that later ones with the same key have replaced. */
+  /** Whether records are removed when later records with the same key replace them. */
   readonly compacts: boolean;
   /** Whether compaction removes tombstones while the run lasts. */
   readonly dropsTombstones: boolean;
-  /** Whether the disks of brokers need not keep what is in the object store. */
+  /** Whether brokers may delete local data that are in the object store. */
   readonly isTiered: boolean;
 }
 
-/** A topic and what became of it. Its name may have been that of others, which are known to be gone. */
+/** A topic and its fate. Earlier topics, which are known to be deleted, may have had the same name. */
 export interface KnownTopic extends TopicKind {
   readonly name: string;
   /** The ids of those. */
   readonly formerIds: ReadonlySet<string>;
-  /** As many as it is known to have. */
+  /** The number of partitions that the topic is known to have. */
   partitions: number;
-  /** As many as it may have: an answer to a request for more was lost. */
+  /** The most partitions that the topic may have, if the response to a request for more was lost. */
   maxPartitions: number;
   readonly replicationFactor: number;
   /** Its acknowledged records are permanent. */
   readonly isDurable: boolean;
   existence: Existence;
-  /** Its id, once anybody was told; "" before. */
+  /** The topic id, once any client has received it; "" before. */
   id: string;
   /** Since when it is known to be present or absent, in virtual microseconds. */
   sinceUs: number;
   /** Since when it has this number of partitions. */
   grownUs: number;
-  /** Configs that were acknowledged, and values that may be in force because an answer was lost. */
+  /** Configs that were acknowledged, and values that may be in force because a response was lost. */
   readonly configs: Map<string, KnownConfig>;
 }
 
@@ -45,9 +45,9 @@ export interface KnownConfig {
   readonly tried: Set<string>;
 }
 
-/** Topics begin with this in which all records are written in transactions. */
+/** The name prefix of topics whose records are all written in transactions. */
 export const TRANSACTIONAL = "txn-";
-/** The application id of the stream program, which creates topics that begin with it. */
+/** The application id of the stream program, and the name prefix of the topics that it creates. */
 export const APPLICATION = "counting";
 
 /** A broker may answer from metadata that is this much behind its controller. */
@@ -66,9 +66,9 @@ export class TopicCatalog {
   readonly #topics = new Map<string, KnownTopic>();
   /** Names of former topics that were compacted: nodes may still have their logs. */
   readonly #compacted = new Set<string>();
-  /** Requested numbers of partitions without a response, by the topic's name. */
+  /** The partition counts in requests that got no response, by topic name. */
   readonly #growing = new Map<string, number[]>();
-  /** Since when all nodes are connected; disconnected ones answer with old data. */
+  /** Since when all nodes are connected; disconnected nodes respond with stale data. */
   inTouchUs = 0;
   /** Whether a deleted topic may be created again without a request. */
   mayComeBack = false;
@@ -78,7 +78,7 @@ export class TopicCatalog {
     this.#nowUs = nowUs;
   }
 
-  /** Whether a broker asked at `askedUs` may not know yet what is true since `sinceUs`. */
+  /** Whether a broker that got a request at `askedUs` may not yet know of a change made at `sinceUs`. */
   #mayBeNews(sinceUs: number, askedUs: number): boolean {
     return Math.max(sinceUs + STALENESS_US, this.inTouchUs) > askedUs;
   }
@@ -124,8 +124,8 @@ export class TopicCatalog {
       name,
       formerIds,
       ...options,
-      // A broker asks the controller again when that has not answered, and says only the name (CreatePartitions):
-      // what was meant for a former topic may come to this one.
+      // A broker retries a controller request that got no response, and CreatePartitions has only the topic's name: a
+      // request for a former topic may reach this one.
       maxPartitions: Math.max(options.partitions, ...this.#growing.get(name) ?? []),
       existence: "creating",
       id: "",
@@ -153,7 +153,7 @@ export class TopicCatalog {
     this.#growing.set(topic.name, growing);
   }
 
-  /** The response; `hasGrown` when it has this number now. */
+  /** Records the response; `hasGrown` is true when the topic now has the requested number of partitions. */
   onGrowthAnswered(topic: KnownTopic, partitions: number, hasGrown: boolean): void {
     const growing = this.#growing.get(topic.name) ?? [];
     growing.splice(growing.indexOf(partitions), 1);
@@ -171,7 +171,7 @@ export class TopicCatalog {
     topic.sinceUs = this.#nowUs();
   }
 
-  /** A client was told which topics there are; it asked at `askedUs`. */
+  /** A client has received the list of topics; it sent the request at `askedUs`. */
   onTold(told: readonly ToldTopic[], askedUs: number): void {
     const names = new Set(told.map(({ name }) => name));
     for (const topic of this.#topics.values()) {
@@ -207,7 +207,7 @@ export class TopicCatalog {
         () => `${name} is ${id} again`,
       );
     }
-    // A request to create it that was sent twice may have arrived once more.
+    // A duplicate of the request that created the topic may have arrived.
     if (this.mayComeBack && topic.existence !== "present" && topic.id !== "" && topic.id !== id) return;
     this.#sameId(topic, id);
     const isStale = this.#mayBeNews(topic.grownUs, askedUs);

@@ -1,7 +1,7 @@
 /**
- * What is known of transactions (KIP-98), in the manner of Jepsen's tests of Kafka: no record of an aborted or an open
- * transaction is read, each of a committed one is there once, in all of its partitions or in none, and what a loop has
- * written goes together with the position that it has committed.
+ * The model of transactions (KIP-98), in the manner of Jepsen's tests of Kafka. No record of an aborted or open
+ * transaction is read. Each record of a committed transaction is stored once, and a transaction is in all of its
+ * partitions or in none. The output of a loop matches the position that it has committed.
  */
 
 import type { Findings } from "../findings.ts";
@@ -9,7 +9,7 @@ import type { Findings } from "../findings.ts";
 /** A partition, as `topic-0`. */
 export type Place = string;
 
-/** The record that another was made of. */
+/** The record from which another record was derived. */
 export interface Source {
   readonly place: Place;
   readonly offset: number;
@@ -20,7 +20,7 @@ interface Written {
   readonly place: Place;
   readonly txn: KnownTxn;
   readonly source: Source | null;
-  /** Where it was read; -1 before. */
+  /** The offset at which the record was read; -1 before. */
   offset: number;
 }
 
@@ -28,9 +28,9 @@ interface Written {
 export interface KnownTxn {
   readonly name: string;
   readonly records: Written[];
-  /** Whether a commit was asked for: from then on its records may be read at any time. */
+  /** Whether a commit was requested: from then on the transaction's records may be read at any time. */
   isAsked: boolean;
-  /** Whether that was acknowledged. */
+  /** Whether the commit was acknowledged. */
   isCommitted: boolean;
 }
 
@@ -45,7 +45,7 @@ export class Transactions {
   readonly #records = new Map<string, Written>();
   /** By place: which record is at an offset. */
   readonly #offsets = new Map<Place, Map<number, string>>();
-  /** What was made of each source, by place and offset. */
+  /** The record derived from each source, by place and offset. */
   readonly #copies = new Map<string, string>();
   readonly #txns: KnownTxn[] = [];
 
@@ -69,7 +69,7 @@ export class Transactions {
     this.#records.set(record.name, written);
   }
 
-  /** A consumer of committed records was given one. */
+  /** A consumer of committed records has received a record. */
   onRead(place: Place, { name, offset }: ReadCommitted): void {
     const written = this.#records.get(name);
     const where = `${place} at ${offset}`;
@@ -115,7 +115,7 @@ export class Transactions {
     return offsets;
   }
 
-  /** Holds what was read of all logs, `there`, against the rule: a transaction is there whole or not at all. */
+  /** Checks the records read from all logs, `there`: each transaction must be present completely or not at all. */
   checkAll(there: ReadonlyMap<Place, readonly ReadCommitted[]>): void {
     const names = new Set<string>();
     for (const [place, records] of there) {

@@ -40,7 +40,7 @@ export class ConnectionPair {
     });
   }
 
-  /** Closes one end: its peer reads the written data and then the end, or gets a reset. */
+  /** Closes one end: its peer reads the written data and then the end of the stream, or gets a reset. */
   close(end: SimConnection): void {
     if (end.gone) return this.#forget(end);
     const unread = end.incoming.unreadBytes > 0;
@@ -57,7 +57,7 @@ export class ConnectionPair {
     this.#fabric.pairs.delete(this);
   }
 
-  /** Breaks the connection within what is sent next in one direction, at any of its bytes. */
+  /** Breaks the connection at any byte of the next data sent in one direction. */
   resetWithin(options: { readonly toServer: boolean; readonly share: number }): void {
     const flow = options.toServer ? this.server.incoming : this.client.incoming;
     flow.cutNext(options.share, () => this.reset({ keepArrived: true }));

@@ -44,7 +44,7 @@ export class Fabric {
     return state;
   }
 
-  /** The way from one host to another. */
+  /** The link from one host to another. */
   link(from: string, to: string): Link {
     const key = `${from}>${to}`;
     let link = this.#links.get(key);

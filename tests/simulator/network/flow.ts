@@ -15,7 +15,7 @@ interface Segment {
   readonly arrivesUs: number;
 }
 
-/** What is done about a write that does not fit: the rest goes when there is room. */
+/** A write that does not fit: the rest is sent when there is room. */
 interface WaitingWrite {
   readonly bytes: Uint8Array;
   sent: number;
@@ -23,17 +23,17 @@ interface WaitingWrite {
   readonly reject: (error: unknown) => void;
 }
 
-/** What a reader finds: bytes, the end, or that the connection is broken. */
+/** The result of a read: bytes, the end of the stream, or a broken connection. */
 export type Incoming = number | "wait" | "broken";
 
-/** What a flow asks of the connection that it belongs to. */
+/** The interface that a flow needs from its connection. */
 export interface FlowEnds {
   readonly label: string;
   /** Whether the machine at the far end can be reached at all. */
   readonly reachable: () => boolean;
   /** Whether the far end still knows the connection and reads. */
   readonly accepts: () => boolean;
-  /** Something has arrived at a far end that does not take it: it answers with a reset. */
+  /** Data have arrived at a far end that does not accept them: it responds with a reset. */
   readonly onRefused: () => void;
   /** Nothing has arrived for so long that the sender gives up. */
   readonly onLost: () => void;
@@ -49,7 +49,7 @@ export class Flow {
   readonly #underWay = new Deque<Segment>();
   readonly #arrived = new Deque<Uint8Array>();
   #heldBytes = 0;
-  /** What has arrived and was not read. */
+  /** The number of bytes that have arrived and are unread. */
   unreadBytes = 0;
   #readAt = 0;
   #ended = false;
@@ -59,7 +59,7 @@ export class Flow {
   #attempt = 0;
   #firstAttemptUs = 0;
   #lastArrivalUs = 0;
-  /** What is done to the next bytes that arrive. */
+  /** The fault to apply to the next bytes that arrive. */
   #cut: { readonly share: number; readonly then: () => void } | null = null;
   #stalledUntilUs = 0;
   #waiting: WaitingWrite | null = null;
@@ -158,12 +158,14 @@ export class Flow {
     return this.#arrival !== null && this.#attempt > 0 && this.#ends.reachable();
   }
 
-  /** Of what arrives next only a share does, from 0 to less than 1; then `then` breaks the connection. */
+  /** Delivers only a fraction of the next data, from 0 to less than 1; then `then` breaks the connection. */
   cutNext(share: number, then: () => void): void {
     this.#cut = { share, then };
   }
 
-  /** Loses all that is sent for `us` microseconds. The sender's system sends it again, even after its process ended. */
+  /**
+   * Loses all data sent for `us` microseconds. The sender's system retransmits them, even after its process has ended.
+   */
   stall(us: number): void {
     this.#stalledUntilUs = this.#scheduler.nowUs + us;
   }
@@ -173,7 +175,7 @@ export class Flow {
     this.#arrival = this.#scheduler.after(delayUs, "arrive", null, () => this.#onArrival());
   }
 
-  /** Takes what has arrived into `target`; 0 at the end. */
+  /** Reads the data that have arrived into `target`; 0 at the end of the stream. */
   take(target: Uint8Array): Incoming {
     const first = this.#arrived.first();
     if (first === undefined) return this.#endArrived ? 0 : this.#broken ? "broken" : "wait";
@@ -201,7 +203,7 @@ export class Flow {
     this.#heldBytes -= length;
     this.unreadBytes -= length;
     if (this.#waiting !== null) {
-      // The writer learns of the room as late as of everything else.
+      // The writer learns of the free space after the usual link latency.
       this.#scheduler.after(this.#link.latencyUs(0), "window", null, () => this.#sendMore());
     }
   }
@@ -227,14 +229,14 @@ export class Flow {
     wake?.();
   }
 
-  /** The writer is done: the end follows what was written. */
+  /** The writer is done: the end of the stream follows the written data. */
   end(): void {
     if (this.#ended || this.#broken) return;
     this.#ended = true;
     if (this.#waiting === null) this.#depart(null);
   }
 
-  /** A write that waits fails. */
+  /** Fails the waiting write. */
   failWrite(error: () => Error): void {
     const waiting = this.#waiting;
     this.#waiting = null;
@@ -248,7 +250,7 @@ export class Flow {
     this.#underWay.clear();
   }
 
-  /** Nothing more arrives. With `keepArrived` the reader still gets what has. */
+  /** Nothing more arrives. With `keepArrived` the reader still gets the data that have already arrived. */
   break(options: { readonly keepArrived: boolean }): void {
     this.#broken = true;
     this.fallSilent();

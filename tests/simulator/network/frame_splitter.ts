@@ -1,4 +1,4 @@
-/** Finds the frames, each behind its length, in what is written to a connection. */
+/** Finds the length-prefixed frames in the data written to a connection. */
 
 const LENGTH_BYTES = 4;
 const nothing = new Uint8Array(0);
@@ -17,7 +17,7 @@ export class FrameSplitter {
     this.#take(bytes, true);
   }
 
-  /** The same, but the frames that begin in `bytes` are of no interest. */
+  /** Consumes `bytes`, but skips the frames that begin in them. */
   skip(bytes: Uint8Array): void {
     this.#take(bytes, false);
   }

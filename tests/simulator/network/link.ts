@@ -1,4 +1,4 @@
-/** The way from one machine to another: how long it takes, and whether anything arrives at all. */
+/** The link from one machine to another: its latency, and whether anything arrives at all. */
 
 import type { Prng } from "../../../src/core/prng.ts";
 
@@ -8,11 +8,11 @@ export interface LinkConduct {
   /** How often something takes as long as {@link slowUs}. */
   readonly slowChance: number;
   readonly slowUs: number;
-  /** How much goes through in a microsecond, in bytes. */
+  /** The bandwidth, in bytes per microsecond. */
   readonly bytesPerUs: number;
   /** How often a write arrives in two pieces. */
   readonly splitChance: number;
-  /** How often a datagram is lost; connections send again what was. */
+  /** How often a datagram is lost; connections retransmit lost data. */
   readonly lossChance: number;
 }
 
@@ -28,7 +28,7 @@ export const soundLink: LinkConduct = {
 
 export class Link {
   conduct: LinkConduct = soundLink;
-  /** Nothing arrives while a link is cut; what was sent is sent again until it does. */
+  /** Nothing arrives while a link is cut; sent data are retransmitted until they arrive. */
   cut = false;
   /** The hosts at its two ends. */
   readonly from: string;
@@ -61,11 +61,11 @@ export class Link {
     return this.#prng.chance(this.conduct.lossChance);
   }
 
-  /** How long until something is sent again that did not arrive for the `attempt`th time. */
+  /** The delay before the retransmission of data that were lost for the `attempt`th time. */
   resendUs(attempt: number): number {
     return 200_000 * 2 ** Math.min(attempt, 4) + this.#prng.below(50_000);
   }
 }
 
-/** How long a sender tries until it takes its peer for lost, in microseconds. */
+/** How long a sender retries before it considers its peer lost, in microseconds. */
 export const GIVE_UP_US = 15_000_000;

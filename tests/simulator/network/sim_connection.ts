@@ -94,7 +94,7 @@ export class SimConnection implements Connection {
   #wake(isOpen: boolean): void {
     const wake = this.#onReadable;
     this.#onReadable = null;
-    // A process that has ended takes nothing any more.
+    // A process that has ended receives no more data.
     if (this.life.alive) wake?.(isOpen);
   }
 
@@ -104,7 +104,7 @@ export class SimConnection implements Connection {
       const got = this.#giveChunks(take);
       if (typeof got === "boolean") return got;
       this.#mustGoOn(got);
-      // What comes next is given in the turn in which it comes.
+      // The next data are delivered in the turn in which they arrive.
       const isTaken = await new Promise<boolean | null>((resolve) => this.#receive(take, resolve));
       await this.#scheduler.whenRunning(this.life);
       if (isTaken !== null) return isTaken;
@@ -121,7 +121,10 @@ export class SimConnection implements Connection {
     }
   }
 
-  /** Gives what comes until that needs a closer look: then `done` is called with null, or how it has ended. */
+  /**
+   * Delivers arriving data until the caller must take over: then `done` is called with null, or with how the delivery
+   * ended.
+   */
   #receive(take: (chunk: Uint8Array<ArrayBuffer>) => boolean, done: (isTaken: boolean | null) => void): void {
     this.#await((isOpen) => {
       if (!isOpen || this.life.pausedUntilUs > this.#scheduler.nowUs) return done(null);
@@ -182,7 +185,7 @@ export class SimConnection implements Connection {
     if (this.life.alive) this.#pair.close(this);
   }
 
-  /** This end is closed: by its process, or by the system when that has ended. */
+  /** This end is closed: by its process, or by the system when the process has ended. */
   onClosed(): void {
     this.gone = true;
     this.#failure = "closed";
@@ -190,7 +193,7 @@ export class SimConnection implements Connection {
     this.#wake(false);
   }
 
-  /** This end learns that the connection is no more. */
+  /** This end learns that the connection is broken. */
   onBroken(code: NetworkErrorCode, options: { readonly keepArrived: boolean }): void {
     if (this.gone) return;
     this.gone = true;

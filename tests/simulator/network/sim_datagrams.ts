@@ -1,4 +1,4 @@
-/** Datagrams as one process sees them: they take the ways that connections take, and some are lost. */
+/** Datagrams as one process sees them: they use the same links as connections, and some are lost. */
 
 import type { Datagrams, DatagramSocket } from "../../../src/platform/network/datagrams.ts";
 import { formatAddress } from "../../../src/platform/network/address.ts";
@@ -6,7 +6,7 @@ import { type Address, NetworkError } from "../../../src/platform/network/networ
 import type { Life } from "../life.ts";
 import { Sockets } from "./sockets.ts";
 
-/** Who receives what is sent to an address. */
+/** The receiver of the datagrams sent to an address. */
 export interface DatagramTarget {
   readonly life: Life;
   readonly onMessage: (bytes: Uint8Array) => void;
@@ -44,7 +44,7 @@ export class SimDatagrams extends Sockets implements Datagrams {
     fabric.scheduler.after(link.latencyUs(copy.length), "datagram", null, () => {
       const target = fabric.datagramTargets.get(formatAddress(to));
       if (link.cut || target === undefined || fabric.hosts.get(to.host)?.powered !== true) return;
-      // It waits in the socket of a process that stands still.
+      // The datagram waits in the socket while the process is paused.
       fabric.scheduler.after(0, "datagram taken", target.life, () => {
         if (fabric.datagramTargets.get(formatAddress(to)) === target) target.onMessage(copy);
       });

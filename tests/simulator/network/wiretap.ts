@@ -1,4 +1,4 @@
-/** Listens to what nodes ask controllers, as it leaves them: what they promise there they must be able to keep. */
+/** Observes the requests of nodes to controllers as they are sent: a node must be able to keep the promises in them. */
 
 import { ByteReader } from "../../../src/core/bytes/bytes.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
@@ -17,17 +17,17 @@ import type { Api, Decoded } from "../../../src/protocol/schema.ts";
 import { FrameSplitter } from "./frame_splitter.ts";
 import type { ConnectionPair } from "./connection_pair.ts";
 
-/** Hears of requests; `pair` is the connection, `host` the machine that speaks. */
+/** A listener for requests; `pair` is the connection, `host` the sending machine. */
 export interface Eavesdropper {
   onFetch?(host: string, request: FetchRequest): void;
   onVoteRequest?(host: string, request: VoteRequest): void;
-  /** A voter has answered that it gives its vote, no pre-vote, to the sender of `request`. */
+  /** A voter has granted its vote (not a pre-vote) to the sender of `request`. */
   onVoteGranted?(host: string, request: VoteRequest): void;
   onAlterPartition?(host: string, request: AlterPartitionRequest, pair: ConnectionPair): void;
   onHeartbeat?(host: string, request: BrokerHeartbeatRequest, pair: ConnectionPair): void;
 }
 
-/** A vote request whose answer has not been heard. */
+/** A vote request whose response has not been seen yet. */
 interface Asked {
   readonly version: number;
   readonly request: VoteRequest;
@@ -47,7 +47,7 @@ export class Wiretap {
     const responses = new FrameSplitter((frame) => this.#onResponse(pair, frame, asked));
     pair.client.onWrite = (bytes) => requests.add(bytes);
     pair.server.onWrite = (bytes) => {
-      // Nearly everything that controllers answer is of no interest here.
+      // Nearly all responses of controllers are of no interest here.
       if (asked.size > 0) responses.add(bytes);
       else responses.skip(bytes);
     };

@@ -1,6 +1,6 @@
 /**
- * The object store that all nodes of a simulated cluster share, under virtual time. It keeps what it has taken, unless
- * a fault removes that. How it behaves otherwise is its {@link StoreConduct}.
+ * The object store that all nodes of a simulated cluster share, under virtual time. It keeps stored objects unless a
+ * fault removes them. Its {@link StoreConduct} decides the rest of its behaviour.
  */
 
 import type { Prng } from "../../../src/core/prng.ts";
@@ -10,7 +10,7 @@ import type { Scheduler } from "../scheduler.ts";
 import { BEGINNING_MS } from "../machine_time.ts";
 import { soundStore, type StoreConduct } from "./store_conduct.ts";
 
-/** After this long a client gives up a request without an answer, in microseconds. */
+/** The timeout of a client's request, in microseconds. */
 const GIVE_UP_US = 1_500_000;
 
 /** An object, and since when it is listed. */
@@ -69,7 +69,7 @@ export class Bucket {
     };
   }
 
-  /** Sends a request and its answer, with what may go wrong between them. */
+  /** Sends a request and its response, with the faults that may happen between them. */
   #ask<T>(life: Life, { what, isWrite }: { what: string; isWrite: boolean }, act: () => T): Promise<T> {
     if (!life.alive) return never();
     const { conduct } = this;
@@ -79,7 +79,7 @@ export class Bucket {
       const answer = (us: number, settle: () => void) =>
         void this.#scheduler.after(us, "store answers", life, settle);
       if (isLost) answer(GIVE_UP_US, () => reject(new StoreError(`${what}: no answer`)));
-      // The request is on its way, whatever becomes of the process.
+      // The request is in flight, whatever happens to the process.
       this.#scheduler.after(delayUs, "store", null, () => {
         const result = this.#perform(what, isWrite, act);
         if (isLost) return;
@@ -149,7 +149,7 @@ export class Bucket {
     return from + this.#prng.below(to - from + 1);
   }
 
-  /** Draws only where a fault is possible, so that others change little. */
+  /** Draws a random number only where a fault is possible, so that other draws change little. */
   #happens(chance: number): boolean {
     return chance > 0 && this.#prng.chance(chance);
   }

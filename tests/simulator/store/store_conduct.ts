@@ -1,17 +1,19 @@
 /** How the object store of a simulation behaves for a while. */
 
 export interface StoreConduct {
-  /** The least and the most that a request takes, in microseconds. */
+  /** The minimum and maximum duration of a request, in microseconds. */
   readonly latencyUs: readonly [number, number];
-  /** Why it does nothing at all; null when it works. */
+  /** Why the store rejects all requests; null when it works. */
   readonly refusal: string | null;
-  /** Why it stores nothing; null when it does. */
+  /** Why the store rejects writes; null when it accepts them. */
   readonly writeRefusal: string | null;
   /** How often it is too busy for a request. */
   readonly busyChance: number;
-  /** How often it returns half of what was asked for. */
+  /** How often the store returns half of the requested data. */
   readonly halfChance: number;
-  /** How often it does something and the answer is lost; perhaps it does it after the client has given up. */
+  /**
+   * How often the store executes a request but the response is lost; it may execute it after the client has given up.
+   */
   readonly lostAnswerChance: number;
   /** The longest time until it lists a new object, in microseconds. */
   readonly lateListingUs: number;

@@ -1,4 +1,4 @@
-/** Sound segments with records that no client of the simulation has written. */
+/** Valid segments with records that no client of the simulation has written. */
 
 import { concatenate, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import type { NodeId } from "../../../src/core/ids.ts";

@@ -38,7 +38,7 @@ export async function rebuildCluster(
   try {
     checkEmpty(context, directory);
     const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
-    // Otherwise a node that is started with a mistyped URL would take an empty place for its remote storage.
+    // Otherwise a node that is started with a mistyped URL would use an empty location as its remote storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }
@@ -51,7 +51,10 @@ export async function rebuildCluster(
   }
 }
 
-/** The next records of a partition would take the offsets of those whose manifest cannot be read, and replace them. */
+/**
+ * New records of a partition would reuse the offsets of the records whose manifest cannot be read, and replace those
+ * records.
+ */
 function checkEnds({ partitions }: StoredCluster): void {
   for (const { faults, inForce, deletedTo } of partitions) {
     for (const [key, reason] of faults) {
@@ -84,7 +87,7 @@ function nextSteps(
   { from, config, set, directory }: RecoverOptions & { readonly from: string; readonly directory: string },
   { nodeId, others }: { readonly nodeId: number; readonly others: readonly number[] },
 ): string {
-  // The secrets of a command line do not belong into its output.
+  // Secrets from the command line must not appear in the output.
   const given = set.filter(([name]) => name !== "remote.storage.url").map(([name, value]) =>
     ` --set ${shellWord(`${name}=${definitionIn(brokerTable, name)?.type === "password" ? "..." : value}`)}`
   ).join("");

@@ -1,4 +1,4 @@
-/** What a rebuilt cluster has, and what it has lost. */
+/** Reports the contents of a rebuilt cluster, and its losses. */
 
 import { humanBytes, withCommas } from "../../../core/text/amounts.ts";
 import { sum } from "../../../core/collections/lists.ts";
@@ -7,9 +7,9 @@ import type { RebuiltPositions } from "../../../tier/cluster/rebuild/group_posit
 import { partitionKey, type StoredCluster } from "../../../tier/cluster/rebuild/stored_cluster.ts";
 import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
 
-/** How many lines there are at most about each kind of loss. */
+/** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;
-/** Their content is rebuilt, or of no use to another cluster. */
+/** The content of these topics is rebuilt, or is useless to another cluster. */
 const RESTORED = new Set(["__consumer_offsets", "__transaction_state"]);
 
 function topicsToTell({ image, schemas }: StoredCluster): TopicImage[] {
@@ -38,7 +38,7 @@ export function describeFound(cluster: StoredCluster, positions: readonly Rebuil
     (schemas === null ? "" : "  the schema registry\n");
 }
 
-/** Records behind the last closed segment were only on the lost disks, and all of what was never copied. */
+/** Records after the last closed segment were only on the lost disks, as was all data that was never copied. */
 export function describeLost(cluster: StoredCluster, positions: readonly RebuiltPositions[]): string {
   const { unknownFolders, partitions } = cluster;
   const topics = topicsToTell(cluster);
@@ -87,7 +87,7 @@ function describeSegments({ partitions }: StoredCluster): string {
     );
 }
 
-/** Each partition ends where its own store does, whatever the other partitions of a transaction have. */
+/** Each partition ends where its own stored data ends, regardless of the other partitions of a transaction. */
 function describeTransactions({ image, partitions }: StoredCluster): string {
   const isUsed = image.topics.byName.has("__transaction_state") ||
     partitions.some((one) => one.hasTransactions);

@@ -116,7 +116,7 @@ async function showOrRecover(
   return ExitCode.DONE;
 }
 
-/** The lost controllers must be named, must be enough to stop the cluster, and must not answer. */
+/** The lost controllers must be named, must be enough to stop the cluster, and must not respond. */
 async function checkLost(
   { platform: { network } }: CliContext,
   remains: Remains,

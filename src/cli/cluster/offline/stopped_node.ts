@@ -5,7 +5,7 @@ import { DiskError } from "../../../platform/disk.ts";
 import type { CliContext } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 
-/** Runs `task` with the locks of data directories. Throws when one is missing, or a node uses it. */
+/** Runs `task` while holding the locks of data directories. Throws when a directory is missing or a node uses it. */
 export async function whileStopped<T>(
   context: CliContext,
   directories: readonly string[],

@@ -1,4 +1,6 @@
-/** Control records: the markers that end transactions, and what KRaft writes into the metadata log. */
+/**
+ * Control records: the markers that end transactions, and the control records that KRaft writes into the metadata log.
+ */
 
 import { ByteReader } from "../../../core/bytes/bytes.ts";
 import { DecodeError } from "../../../core/errors.ts";

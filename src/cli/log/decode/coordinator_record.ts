@@ -10,7 +10,7 @@ import { inRange } from "../../../protocol/versions.ts";
 export interface Decoded {
   /** Kafka's name for this kind of record. */
   readonly type: string;
-  /** The version of the value, of the record as a whole in the metadata log; undefined for a tombstone. */
+  /** The version of the value, or of the whole record in the metadata log; undefined for a tombstone. */
   readonly version?: number;
   readonly key?: unknown;
   /** Null for a tombstone. */

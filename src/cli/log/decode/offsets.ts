@@ -57,7 +57,7 @@ export function decodeOffsetsRecord(key: Uint8Array | null, value: Uint8Array | 
 type Group = classic.GroupMetadataValue;
 type ModernMember = consumer.ConsumerGroupMemberMetadataValue;
 
-/** Members of a group exchange bytes that the broker does not read, but their form is known. */
+/** The broker does not read the bytes that group members exchange, but their format is known. */
 function withProtocol(group: Group): unknown {
   if (group.protocolType !== "consumer") return group;
   const members = group.members.map((member) => ({

@@ -16,7 +16,7 @@ export interface BatchDumpOptions {
   readonly decoder: Decoder | null;
   /** Headers only. */
   readonly batchesOnly: boolean;
-  /** Nothing before this offset. */
+  /** The first offset to dump. */
   readonly from: number;
   /** Called for each problem, after everything before it was printed. */
   readonly onProblem: (position: number, what: string) => Promise<void>;
@@ -86,7 +86,7 @@ function extentOf(batch: BatchView): Extent {
   }
 }
 
-/** Records that another program wrote to an internal topic are no damage. */
+/** Records that another program wrote to an internal topic do not count as corruption. */
 function meaningOf({ key, value }: KafkaRecord, decode: Decoder): Decoded | string {
   try {
     return decode(key, value);

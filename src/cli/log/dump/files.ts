@@ -1,4 +1,4 @@
-/** Dumps the files of a data directory, each kind in its way. */
+/** Dumps the files of a data directory, each according to its kind. */
 
 import { withCommas } from "../../../core/text/amounts.ts";
 import { DecodeError, messageOf } from "../../../core/errors.ts";
@@ -18,7 +18,7 @@ export interface DumpedEntries {
   readonly text: string;
   /** The problem of the file; null when it is valid. */
   readonly problem: string | null;
-  /** Something worth knowing that is not wrong. */
+  /** A remark that is not an error. */
   readonly note: string | null;
 }
 

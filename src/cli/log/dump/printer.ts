@@ -11,7 +11,7 @@ export type EntryFields = Readonly<Record<string, unknown>>;
 /** Which offsets a batch holds, and how many records. */
 export type Extent = Pick<BatchView, "baseOffset" | "recordsCount">;
 
-/** Makes text of the parts of files. Each call returns lines with their ends. */
+/** Formats the parts of files as text. Each call returns lines with their line breaks. */
 export interface DumpPrinter {
   file(file: KnownFile, sizeBytes: number): string;
   /** `extent` is the offset range from the records, when the header does not contain it. */

@@ -30,7 +30,7 @@ function toDump(path: string, { process }: CliContext): KnownFile {
     );
   }
   if (file.partition !== null || path.includes("/")) return file;
-  // In a partition's own directory only the shell knows the directory's name.
+  // When the command runs inside a partition's directory, only the shell knows the directory's name.
   const partition = knownFile(`${process.env("PWD") ?? "."}/${path}`)?.partition ?? null;
   return { ...file, partition };
 }

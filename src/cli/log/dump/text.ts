@@ -5,10 +5,10 @@ import { toHex } from "../../../core/bytes/hex.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { visible } from "../../../core/text/visible.ts";
 
-/** How many bytes of something that is not text are shown. */
+/** How many bytes of binary data are shown. */
 const SHOWN_BYTES = 32;
 
-/** Bytes in one line: quoted text, or else their number and the first of them in hexadecimal digits. */
+/** Bytes in one line: quoted text, or else the length and the first bytes in hexadecimal. */
 export function shownBytes(bytes: Uint8Array | null): string {
   if (bytes === null) return "null";
   const text = textOf(bytes);

@@ -1,4 +1,4 @@
-/** Prints a dump for people: a line for each thing, cut to the width of a terminal. */
+/** Prints a dump for people: one line per item, truncated to the width of a terminal. */
 
 import { withCommas } from "../../../core/text/amounts.ts";
 import type { Long } from "../../../core/bytes/long.ts";

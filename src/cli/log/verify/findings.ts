@@ -15,7 +15,7 @@ export interface Verification {
   readonly verify: (report: VerifyReport) => Promise<void>;
 }
 
-/** Verifies, shows how far that is, and prints the findings. Resolves with the exit code. */
+/** Runs a verification, shows its progress, and prints the findings. Resolves with the exit code. */
 export async function reportOn(
   options: VerifyCommandOptions,
   context: CliContext,

@@ -8,7 +8,7 @@ import { type CliContext, say } from "../../context.ts";
 import type { VerifyCommandOptions } from "./command.ts";
 import { reportOn } from "./findings.ts";
 
-/** Verifies a directory, and those within it of other brokers of the same machine. Resolves with the exit code. */
+/** Verifies a directory, and the directories of the machine's other brokers inside it. Resolves with the exit code. */
 export async function runVerify(options: VerifyCommandOptions, context: CliContext): Promise<number> {
   if (/^[a-z0-9]+:\/\//.test(options.directory)) {
     return await (await import("./store.ts")).verifyStoreAt(options, context);
@@ -57,7 +57,7 @@ function isInUse(disk: Disk, { dataDirectory }: VerifyPlan): boolean {
     disk.lockDirectory(dataDirectory).release();
     return false;
   } catch (error) {
-    // On a file system that cannot be written no broker runs, so a lock is not needed.
+    // No broker runs on a read-only file system, so no lock is needed.
     return error instanceof DiskError && error.code === "locked";
   }
 }

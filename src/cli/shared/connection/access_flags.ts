@@ -29,7 +29,7 @@ export const accessFlags = {
   })),
 };
 
-/** The same for commands whose --config is that of a topic. */
+/** The access flags for commands whose --config means a topic config. */
 export const accessFlagsOfTopics = {
   ...accessFlags,
   clientConfig: optional(option("--command-config", file, { description })),

@@ -18,7 +18,7 @@ import { outputFlags } from "../terminal/output.ts";
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** Shorter ones are hardly meant. */
+/** A shorter timeout is probably a mistake. */
 const SHORT_TIMEOUT_MS = 100;
 const REQUEST_TIMEOUT_MS = 30_000;
 
@@ -43,14 +43,14 @@ const placeFlags = {
 
 export const connectionFlags = { ...placeFlags, ...accessFlags };
 
-/** The same for a command whose --timeout has another meaning. */
+/** The connection flags for a command whose --timeout has another meaning. */
 export function connectionFlagsWithTimeout(name: `--${string}`) {
   return { ...connectionFlags, timeout: timeoutFlag(name) };
 }
 
-/** The flags of commands that print what a cluster has. */
+/** The flags of commands that print data from a cluster. */
 export const resultFlags = { ...connectionFlags, ...outputFlags };
-/** The same for commands whose --config is that of a topic. */
+/** The access flags for commands whose --config means a topic config. */
 export const connectionFlagsOfTopics = { ...placeFlags, ...accessFlagsOfTopics };
 
 export type ConnectionOptions = ValuesOf<typeof connectionFlags>;
@@ -81,7 +81,7 @@ async function accessFor(options: ConnectionOptions, context: CliContext): Promi
   return await accessOf(options, context);
 }
 
-/** Adds the file of client configs to the options: that of SLUICE_CLIENT_CONFIG, or of the context in use. */
+/** Adds the client config file to the options: the file in SLUICE_CLIENT_CONFIG, or the file of the current context. */
 export async function withClientConfig<O extends ConnectionOptions>(options: O, context: CliContext) {
   const { process } = context;
   if (options.context !== undefined) {
@@ -89,7 +89,7 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
     if (options.clientConfig && options.clientConfig !== inUse.clientConfig) {
       throw new UsageError("--context and --config cannot be used together; use --set for single configs");
     }
-    // The brokers that the context remembers may be others than those of --bootstrap.
+    // The brokers that the context remembers may differ from those of --bootstrap.
     return {
       options: { ...options, clientConfig: inUse.clientConfig },
       inUse: options.bootstrap ? null : inUse,
@@ -98,7 +98,7 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
   const clientConfig = options.clientConfig ?? (process.env("SLUICE_CLIENT_CONFIG") || undefined);
   const isNamed = (options.bootstrap ?? clientConfig) !== undefined || process.env("SLUICE_BOOTSTRAP");
   const inUse = isNamed ? null : await contextInUse(context);
-  // Scripts give an empty --config for no file.
+  // Scripts pass an empty --config to mean no file.
   return { options: { ...options, clientConfig: (clientConfig ?? inUse?.clientConfig) || undefined }, inUse };
 }
 
@@ -116,7 +116,7 @@ async function contextInUse(context: CliContext, chosen?: string) {
   };
 }
 
-/** The client options that the flags, the environment and the context in use give. It does not connect. */
+/** The client options from the flags, the environment and the current context. Does not connect. */
 export async function clientOf(given: ConnectionOptions, context: CliContext) {
   const { options, inUse } = await withClientConfig(given, context);
   const access = await accessFor(options, context);
@@ -136,7 +136,7 @@ export async function clientOf(given: ConnectionOptions, context: CliContext) {
   return { client, access, inUse };
 }
 
-/** Connects to a cluster for as long as `use` takes. Being unreachable becomes an error with the addresses in it. */
+/** Connects to a cluster for the duration of `use`. An unreachable cluster causes an error that lists the addresses. */
 export async function withCluster<T>(
   given: ConnectionOptions,
   context: CliContext,
@@ -207,14 +207,16 @@ function contextHint(name: string): string[] {
   ];
 }
 
-/** Kafka's tools take plain numbers for seconds where ours are milliseconds. */
+/** Kafka's tools read plain numbers as seconds, whereas ours read them as milliseconds. */
 function shortTimeoutHint(timeoutMs: number): string[] {
   if (timeoutMs >= SHORT_TIMEOUT_MS) return [];
   const seconds = `${Math.max(1, timeoutMs)}s`;
   return [`The --timeout of ${timeoutMs} ms expired; for seconds, write "--timeout ${seconds}".`];
 }
 
-/** The cluster answered, but not the broker that it sent us to: the trap of containers and port-forwards. */
+/**
+ * The cluster responded, but the broker that it advertised did not: a common trap with containers and port forwarding.
+ */
 function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
   return [
     `broker ${brokerId} cannot be reached at its advertised address (${message})`,
@@ -229,7 +231,7 @@ export function personLogger(context: CliContext): Logger {
     const text = [message, fields["reason"]].filter((part) => part !== undefined).join(": ");
     if (text === last) return;
     last = text;
-    // Progress may stand in the line.
+    // The line may contain progress output.
     steer(context.process.stderr, WIPE_LINE).then(() => sayLine(context, text)).catch(() => {});
   };
   const logger: Logger = { debug() {}, info() {}, warn: tell, error: tell, with: () => logger };

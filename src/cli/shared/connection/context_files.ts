@@ -1,6 +1,6 @@
 /**
- * The clusters that a person has named: for each a file of Kafka's client configs that only its owner reads, and one
- * that names the cluster in use.
+ * The clusters that a user has named. Each has a file of Kafka's client configs that only its owner can read; one more
+ * file names the cluster in use.
  */
 
 import { decodeUtf8 } from "../../../core/bytes/bytes.ts";
@@ -18,7 +18,7 @@ function contextDirectory({ process }: CliContext): string | null {
   return home ? `${home}/.config/sluice` : null;
 }
 
-/** The file of a context. Throws {@link UsageError} for names that are none. */
+/** The file of a context. Throws {@link UsageError} for an invalid name. */
 export function contextFile(name: string, context: CliContext): string {
   if (!/^[\w][\w.-]{0,99}$/.test(name)) {
     throw new UsageError(`invalid context name "${name}"; expected letters, digits, ".", "_" and "-"`);
@@ -47,7 +47,7 @@ export function mustExist(name: string, context: CliContext): void {
   );
 }
 
-/** The context in use: that of SLUICE_CONTEXT, or the one that was chosen last; null for none. */
+/** The context in use: the one in SLUICE_CONTEXT, or the one that was chosen last; null for none. */
 export function currentContext(context: CliContext): string | null {
   const named = context.process.env("SLUICE_CONTEXT");
   if (named) return named;

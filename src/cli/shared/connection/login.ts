@@ -1,4 +1,7 @@
-/** How a command logs in: by Kafka's client configs, or by a name and a password that is in no argument. */
+/**
+ * How a command logs in: with Kafka's client configs, or with a user name and a password that is never passed as an
+ * argument.
+ */
 
 import type { ClientConfig } from "../../../config/client_config.ts";
 import { UsageError } from "../../../core/errors.ts";
@@ -21,7 +24,7 @@ export function jaasOfUser(user: string, password?: string): string {
   }${secret};`;
 }
 
-/** Where the password of a user may be. */
+/** The possible sources of a user's password. */
 export function placeOfPassword(user: string, { passwordFile }: AccessOptions): PasswordPlace {
   const question = `Password of ${user}: `;
   return { file: passwordFile, flag: "--password-file", variable: "SLUICE_PASSWORD", question };
@@ -72,10 +75,10 @@ export async function loginOf(
   );
 }
 
-/** Passwords that were read, by their users: a command may log in at brokers and at a schema registry. */
+/** Caches passwords by user, because a command may log in to brokers and to a schema registry. */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 
-/** The JAAS line; a missing password is asked for once in a command. */
+/** The JAAS line; a command prompts for a missing password only once. */
 export async function jaasWithPassword(
   config: ClientConfig,
   options: AccessOptions,

@@ -17,7 +17,7 @@ function fileOf(name: string, context: CliContext): string {
   return contextFile(name, context).replace(/\.properties$/, ".brokers");
 }
 
-/** The brokers that the last command in this context met; null when there are none, or the file is damaged. */
+/** The brokers that the last command in this context has seen; null when there are none, or the file is corrupt. */
 export function metBrokers(name: string, context: CliContext): MetBrokers | null {
   const { disk } = context.platform;
   const path = fileOf(name, context);
@@ -32,7 +32,7 @@ export function metBrokers(name: string, context: CliContext): MetBrokers | null
   }
 }
 
-/** Remembers the brokers that a command has met. */
+/** Remembers the brokers that a command has seen. */
 export function rememberBrokers(name: string, { clusterId, brokers }: Cluster, context: CliContext): void {
   if (clusterId === null || brokers.size === 0) return;
   const places = [...brokers.values()].slice(0, MAX_BROKERS).map(formatAddress).sort();
@@ -41,11 +41,11 @@ export function rememberBrokers(name: string, { clusterId, brokers }: Cluster, c
   try {
     context.process.writeOwnFile(fileOf(name, context), `${clusterId} ${places.join()}\n`);
   } catch {
-    // A home that cannot be written to is no reason for a command to fail.
+    // A read-only home directory must not fail the command.
   }
 }
 
-/** Forgets them: the context is another cluster now, or gone. */
+/** Forgets the brokers, because the context now names another cluster or was removed. */
 export function forgetBrokers(name: string, context: CliContext): void {
   const { disk } = context.platform;
   const path = fileOf(name, context);

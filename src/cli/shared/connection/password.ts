@@ -9,17 +9,17 @@ import type { InputStream } from "../../../platform/process.ts";
 import { type CliContext, ExitCode, say } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 
-/** Where a password may be. */
+/** The possible sources of a password. */
 export interface PasswordPlace {
   /** Its first line is the password; "-" is standard input. */
   readonly file: string | undefined;
   readonly flag: string;
   readonly variable: string;
-  /** The question on the terminal. */
+  /** The prompt on the terminal. */
   readonly question: string;
 }
 
-/** Whether a password is given, so that no question is needed. */
+/** Whether a password is given, so that no prompt is needed. */
 export function hasPassword({ file, variable }: PasswordPlace, { process }: CliContext): boolean {
   return file !== undefined || Boolean(process.env(variable));
 }
@@ -76,7 +76,7 @@ const CTRL_C = 3;
 const CTRL_D = 4;
 const MAX_BYTES = 4096;
 
-/** Reads up to the end of a line, as keys come from a terminal. */
+/** Reads keystrokes from a terminal up to the end of a line. */
 async function readKeys(stdin: InputStream): Promise<string> {
   const key = new Uint8Array(1);
   let typed: number[] = [];
@@ -84,7 +84,7 @@ async function readKeys(stdin: InputStream): Promise<string> {
     const [code] = key as unknown as [number];
     if (code === 10 || code === 13 || code === CTRL_D) break;
     if (code === CTRL_C) throw new CommandError("interrupted", ExitCode.FAILED);
-    // A character of several bytes goes as a whole.
+    // A multi-byte character is deleted as a whole.
     if (BACKSPACES.has(code)) {
       typed = [...new TextDecoder().decode(new Uint8Array(typed))].slice(0, -1)
         .flatMap((sign) => [...new TextEncoder().encode(sign)]);

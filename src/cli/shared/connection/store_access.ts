@@ -1,4 +1,4 @@
-/** The way to a cluster's remote storage, for commands that read it without the cluster. */
+/** Access to a cluster's remote storage, for commands that read it without the cluster. */
 
 import { storeSettings } from "../../../tier/cluster/store_settings.ts";
 import type { ObjectStore } from "../../../tier/store/object_store.ts";

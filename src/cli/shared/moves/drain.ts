@@ -42,16 +42,19 @@ export async function setCordon(cluster: Cluster, node: number, isCordoned: bool
   mustSucceed(`${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
 }
 
-/** The moves away from a broker that have begun already. Until they end, it may have the only copy. */
+/** The moves away from a broker that are already in progress. Until they end, the broker may have the only copy. */
 async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): Promise<TopicPartition[]> {
   return (await listReassignments(cluster))
     .filter((move) => move.removing.includes(node) && !givenUp?.has(keyOf(move)));
 }
 
-/** Each round moves replicas that arrived during the one before. If they keep coming, something else moves them. */
+/**
+ * Each round moves the replicas that arrived during the previous round. If replicas keep arriving, something else is
+ * moving them.
+ */
 const MAX_ROUNDS = 10;
 
-/** Empties a broker, to which nothing comes any more, and waits for that. Resolves with the exit code. */
+/** Empties a broker that gets no new replicas, and waits until it is empty. Resolves with the exit code. */
 export async function drain(cluster: Cluster, options: DrainOptions, context: CliContext): Promise<number> {
   if (options.isDown !== true) await setCordon(cluster, options.node, true);
   for (let round = 0; round < MAX_ROUNDS; round++) {

@@ -74,7 +74,7 @@ export function waitForMoves(
       return { count: open.length, progress: progressOfAll(open, clock.monotonicMs() - startMs) };
     },
     async finish() {
-      // A command that waits for all moves also removes throttles that earlier ones left.
+      // A command that waits for all moves also removes throttles that earlier commands left behind.
       const throttled = places === null ? await throttledTopics(cluster) : [...topics];
       check("remove the throttle", await removeThrottle(cluster, throttled));
     },
@@ -92,7 +92,7 @@ export async function endThrottle(cluster: Cluster): Promise<void> {
 const RESUME =
   'Run "sluice cluster reassign --wait" to keep waiting and to remove the throttle afterwards.\n';
 
-/** The moves that are not done, and how far they are. */
+/** The unfinished moves and their progress. */
 async function openMoves(
   cluster: Cluster,
   places: readonly TopicPartition[] | null,

@@ -1,4 +1,4 @@
-/** Moves of replicas as people write them and as commands show them before they are done. */
+/** Replica moves as users write them, and as commands show them before they are executed. */
 
 import { addedReplicas, type PartitionMove } from "../../../placement/balance_plan.ts";
 import type { ReplicasWanted } from "../../../client/admin/moves/reassignments.ts";
@@ -12,7 +12,7 @@ import { CommandError } from "../../exit.ts";
 import { valueOf } from "../values/options.ts";
 import { counted, printResult, sizeCell } from "../terminal/output.ts";
 
-/** A partition, where it is now and where it is to be. */
+/** A partition with its current and its target replicas. */
 export interface Move extends ReplicasWanted {
   readonly replicas: readonly number[];
   readonly current: readonly number[];
@@ -23,7 +23,7 @@ export interface Move extends ReplicasWanted {
   readonly bytes: number | null;
 }
 
-/** `TOPIC:PARTITION`, or `TOPIC:PARTITION=ID,ID,...` where the replicas are to be. */
+/** `TOPIC:PARTITION`, or `TOPIC:PARTITION=ID,ID,...` with the target replicas. */
 export function parseReplicasWanted(text: string): ReplicasWanted {
   const match = /^([^:=\s]+):(\d{1,9})(?:=(\d+(?:,\d+)*))?$/.exec(text);
   if (match === null) {
@@ -40,7 +40,7 @@ export function parseReplicasWanted(text: string): ReplicasWanted {
 
 export const replicasWanted = valueOf("TOPIC:PARTITION=ID,...", parseReplicasWanted);
 
-/** A partition of a plan, and the directories of its brokers that its replicas are to be in, where that matters. */
+/** A partition of a plan, with the target log directories of its replicas, if they matter. */
 export interface PlannedReplicas extends ReplicasWanted {
   readonly directories: readonly DirectoryWanted[];
 }
@@ -146,7 +146,7 @@ export async function printMoves(moves: readonly Move[], context: CliContext): P
   });
 }
 
-/** Tells a person what a plan would do. */
+/** Shows the user what a plan would do. */
 export async function tellPlan(moves: readonly Move[], context: CliContext): Promise<void> {
   await tell(context, "", `${summaryOfMoves(moves)}. Nothing was changed; run without --plan to apply.`);
 }

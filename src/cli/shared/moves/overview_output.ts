@@ -51,7 +51,7 @@ function problemsOf({ quorum, brokers }: ClusterOverview): string[] {
   ];
 }
 
-/** Nodes that were taken out of the cluster and run again. */
+/** Nodes that were removed from the cluster and are running again. */
 function removedNodes({ quorum }: ClusterOverview): readonly QuorumReplica[] {
   return quorum?.replicas.filter((one) => one.isRemoved) ?? [];
 }
@@ -146,7 +146,7 @@ async function printMoves(
   await printTable(context, table);
 }
 
-/** The bytes that all replicas that come will have when they are there; null when that is not known. */
+/** The total size that all incoming replicas will have when they are complete; null when unknown. */
 export function targetBytes({ leaderBytes, adding }: ReassignmentProgress): number | null {
   return leaderBytes === null ? null : leaderBytes * adding.length;
 }

@@ -45,7 +45,7 @@ export async function takeOut(
     if (code !== ExitCode.DONE) return code;
   }
   if (isVoter) await removeFromQuorum(cluster, node);
-  // Another node may get the number one day.
+  // Another node may reuse the id later.
   if (broker?.isFenced === false) await cordonBroker(cluster, node, false);
   const removed = await removeNode(cluster, node);
   if (removed.errorCode === ErrorCode.INVALID_REPLICA_ASSIGNMENT) {
@@ -54,7 +54,8 @@ export async function takeOut(
       "Run the command again.",
     ]);
   }
-  // Kafka forgets brokers only, and the answer to a first request that has removed it may have been lost.
+  // Kafka unregisters only brokers. Also, an earlier request may have removed the node, and its response may have been
+  // lost.
   const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!isGone) mustSucceed(`remove node ${node}`, removed);
   const hint = `It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`;
@@ -79,7 +80,7 @@ async function empty(
   return await drain(cluster, { ...options, isDown, givenUp: new Set(lost) }, context);
 }
 
-/** Partitions of which no other broker has all that was acknowledged. */
+/** Partitions for which no other broker has all acknowledged records. */
 async function onlyOn(cluster: Cluster, node: number): Promise<string[]> {
   const topics = await listTopics(cluster);
   return topics.flatMap(({ name, partitions }) =>
@@ -97,7 +98,7 @@ function lossText(node: number, lost: readonly string[]): string[] {
   ];
 }
 
-/** Takes the vote from a node. Throws when it has none, or is the last that has one. */
+/** Removes a node from the voters. Throws when the node is not a voter, or is the last voter. */
 export async function removeFromQuorum(cluster: Cluster, node: number): Promise<void> {
   const quorum = await describeQuorum(cluster);
   const voters = quorum.replicas.filter((one) => one.isVoter);

@@ -1,4 +1,4 @@
-/** Waits for the end of moves, and shows how far they are. */
+/** Waits for moves to finish, and shows their progress. */
 
 import { type CliContext, ExitCode, say } from "../../context.ts";
 import { listenForInterrupts } from "../terminal/interrupt.ts";
@@ -11,7 +11,7 @@ const POLL_INTERVAL_MS = 500;
 export interface Moving {
   /** The name of the moved items: "partition". */
   readonly what: string;
-  /** How many are still being moved, and how far they are. */
+  /** The number of items that are still moving, and their progress. */
   look(): Promise<{ readonly count: number; readonly progress: string }>;
   /** Removes the throttle. */
   finish(): Promise<void>;

@@ -3,9 +3,9 @@
 import type { Clock, Timers } from "../../../platform/platform.ts";
 import type { Process } from "../../../platform/process.ts";
 
-/** How often it is looked whether the node is idle. */
+/** The interval of checks whether the node is idle. */
 const INTERVAL_MS = 2_000;
-/** A node that uses less of a processor is idle: its upkeep takes about 0.4 %. */
+/** A node that uses less than this share of a processor is idle: its housekeeping takes about 0.4 %. */
 const IDLE_SHARE = 0.01;
 
 /**

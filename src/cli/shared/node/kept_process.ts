@@ -22,7 +22,7 @@ export class KeptProcess {
     process.onSignal("SIGTERM", () => this.stop());
   }
 
-  /** Asks it to stop. A service manager and the keeper may both do so; only the first request counts. */
+  /** Asks the process to stop. A service manager and the keeper may both do so; only the first request counts. */
   stop(): void {
     if (this.#isAsked) return;
     this.#isAsked = true;

@@ -27,7 +27,7 @@ export interface Run {
   stop(signal: string): void;
   /** Functions to call before the process exits at once, the last one first. */
   readonly lastSteps: (() => void)[];
-  /** Null unless another process keeps this one, beside others on the same machine. */
+  /** Null unless another process supervises this process, together with others on the same machine. */
   readonly kept: KeptBroker | null;
   /** Throws for a deployed program that this node must not run. */
   readonly checkProgram?: (program: Program) => void;
@@ -110,7 +110,10 @@ function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
   return withSettings(config, { "log.dirs": directory, "metadata.log.dir": null });
 }
 
-/** Signals within this time are one request: `timeout` and npx pass on a signal that the process group gets, too. */
+/**
+ * Signals within this time count as one request: `timeout` and npx forward a signal that the process group also
+ * receives.
+ */
 const SAME_SIGNAL_MS = 250;
 
 /** The first signal stops the node gracefully; the second ends the process at once. */

@@ -27,7 +27,7 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
     const { applyAtStart } = await import("../../../node/apply_file.ts");
     await applyAtStart(run.clusterFile, node, { config, logger });
   };
-  // Brokers of one machine wait with the file until all of them serve, so that its topics are spread over them.
+  // Brokers of one machine apply the file only when all of them serve, so that its topics are spread over them.
   if (kept === null) {
     await Promise.race([apply(), failed.promise, stoppedAtStart(run.stopped, context)]).catch(
       async (error) => {

@@ -1,4 +1,4 @@
-/** From the flags of `sluice broker` to the config of a node. */
+/** Converts the flags of `sluice broker` to the config of a node. */
 
 import { withImageSecrets } from "../../../config/sources/image_secrets.ts";
 import { loadConfig, type LoadedConfig } from "../../../config/sources/load.ts";
@@ -53,7 +53,7 @@ function loginSettings(options: NodeOptions, file: string): [string, string][] {
       "CONTROLLER:SASL_PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
     ]);
   } else {
-    // A client with a password needs no certificate. Controllers still show theirs.
+    // A client with a password needs no certificate. Controllers still present their certificates.
     for (const listener of ["sasl_ssl", "http"]) {
       settings.push([`listener.name.${listener}.ssl.client.auth`, "none"]);
     }

@@ -15,12 +15,15 @@ import { followLines } from "../../../platform/lines.ts";
 import { LIMITS_VARIABLE } from "./kept_program.ts";
 import { type Access, ProgramAccess } from "./program_access.ts";
 
-/** How long the output of an ended process may stay open, in milliseconds: a process that it started may have it. */
+/**
+ * How long the output of an exited process may stay open, in milliseconds: one of its child processes may still hold
+ * it.
+ */
 const OUTPUT_GRACE_MS = 1_000;
 /** The longest delay of a timer, in milliseconds. */
 const MAX_DELAY_MS = 2_147_483_647;
 
-/** Runs them from now on, until the host is stopped. They reach the brokers of this machine by `routes`. */
+/** Runs the programs until the host is stopped. They reach the brokers of this machine by `routes`. */
 export function startPrograms(
   node: Node,
   { config, routes, check }: {
@@ -49,7 +52,10 @@ export function startPrograms(
   });
 }
 
-/** Starts the process of a program. The folder with its code and its login is removed when it has ended, or cannot start. */
+/**
+ * Starts the process of a program. The folder with its code and its login is removed when the process has ended or
+ * cannot start.
+ */
 export function startProgram(
   program: Program,
   access: Access,
@@ -85,7 +91,7 @@ export function startProgram(
   return { ended: ended(), signal: (signal) => child.signal(signal) };
 }
 
-/** Writes what the process reads, and returns the words that start it. */
+/** Writes the files that the process reads, and returns the command line that starts it. */
 function writeFiles(
   folder: string,
   { name, text, flags }: Program,

@@ -1,4 +1,7 @@
-/** A deployed program, as it sees the broker that keeps its process: it has limits, and reports what it does. */
+/**
+ * A deployed program's view of the broker that supervises its process: the program has limits, and reports its
+ * activity.
+ */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/process/watchdog.ts";
@@ -10,7 +13,7 @@ import { KeptProcess } from "../node/kept_process.ts";
 /** An older broker, whose executable was replaced while it runs, gives no routes. */
 type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
 
-/** The environment variable with the {@link WatchLimits} of a program, and its ways to the brokers of its machine. */
+/** The environment variable with the {@link WatchLimits} of a program, and its routes to the brokers of its machine. */
 export const LIMITS_VARIABLE = "SLUICE_STREAM_LIMITS";
 
 export class KeptProgram {

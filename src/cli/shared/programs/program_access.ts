@@ -27,7 +27,7 @@ export interface Access {
   readonly bootstrap: string;
   /** Kafka's client configs. */
   readonly settings: ReadonlyMap<string, string>;
-  /** When it has to start again with new settings, in Unix milliseconds; null for never. */
+  /** When the program must restart with new settings, in Unix milliseconds; null for never. */
   readonly renewMs: number | null;
 }
 
@@ -44,7 +44,7 @@ const TRUST = [
   "ssl.endpoint.identification.algorithm",
 ] as const;
 
-/** The part of the lifetime of a token after which a program gets the next one. */
+/** The fraction of a token's lifetime after which a program gets the next token. */
 const RENEWED_AFTER = 0.8;
 
 export class ProgramAccess {
@@ -82,7 +82,7 @@ export class ProgramAccess {
     return { bootstrap: formatAddress(endpoint), settings, renewMs };
   }
 
-  /** The one that brokers use among themselves, unless permissions need another one, where clients have names. */
+  /** The inter-broker listener, unless permissions require another listener on which clients log in. */
   #listener(): ConfiguredListener {
     const listeners = configuredListeners(this.#config, "broker");
     const usual = listeners.find(({ name }) => name === interBrokerListener(this.#config))!;

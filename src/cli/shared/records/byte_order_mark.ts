@@ -7,15 +7,15 @@ import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
 import type { ByteSource } from "./lines.ts";
 
 /**
- * The text in UTF-8 without a mark; text without a mark is not changed. JSON has no zero bytes, so that UTF-16 is
- * recognised there in any case.
+ * The text in UTF-8 without a mark; text without a mark is not changed. JSON has no zero bytes, so UTF-16 JSON is
+ * recognised even without a mark.
  */
 export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {
   let current: ByteSource | null = null;
   return {
     async read(target) {
       if (current !== null) return await current.read(target);
-      // Half of the room, as UTF-16 may need more of it in UTF-8.
+      // Use only half of the buffer, because UTF-16 text may grow when it is converted to UTF-8.
       const count = await source.read(target.subarray(0, target.length >> 1));
       current = source;
       const [first, second, third] = target.subarray(0, count);
@@ -28,7 +28,7 @@ export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSo
       }
       if (first !== 0xef || second !== 0xbb || third !== 0xbf) return count;
       target.copyWithin(0, 3, count);
-      // A read of nothing would be the end.
+      // A read of zero bytes would signal the end of the input.
       return count > 3 ? count - 3 : await source.read(target);
     },
   };

@@ -94,7 +94,7 @@ function joined(parts: RecordPrinter[], template: string, nullMarker: Uint8Array
   }];
 }
 
-/** `%v{hex}`, `%v{base64}` and the same of keys; undefined for everything else. */
+/** `%v{hex}`, `%v{base64}` and their equivalents for keys; undefined for everything else. */
 function encodedBytes(name: string, encoding: string, nullMarker: Uint8Array): RecordPrinter | undefined {
   const encode = encoding === "hex" ? toHex : encoding === "base64" ? toBase64 : undefined;
   if (encode === undefined || (name !== "v" && name !== "k")) return undefined;
@@ -135,7 +135,10 @@ function jsonPrinter(show: ShowBytes): RecordPrinter {
     output.writeRaw(encodeUtf8(visible(printExact(recordFields(record, place, { show }))) + "\n"));
 }
 
-/** JSON strings and null stay text: embedded, `produce` would read them as other bytes, or as a tombstone. */
+/**
+ * JSON strings and null stay text: if they were embedded, `produce` would read them as different bytes, or as a
+ * tombstone.
+ */
 function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const fields = jsonBytes(name, bytes);
   const text = fields["value"];

@@ -1,4 +1,4 @@
-/** The values of `--format`, and of `-o`: a format here, and where to begin in kcat and rpk. */
+/** The values of `--format` and `-o`. `-o` means a format here, and the start position in kcat and rpk. */
 
 import { UsageError } from "../../../core/errors.ts";
 import { valueOf } from "../values/options.ts";

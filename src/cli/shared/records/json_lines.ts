@@ -14,7 +14,7 @@ import {
   TOO_LONG,
 } from "./lines.ts";
 
-/** How much of the input decides on its form. */
+/** How much of the input is sampled to detect its form. */
 const SAMPLE_BYTES = 4_096;
 /** An array, or an object that continues in the next line. */
 const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n]+[ \t]*")/;
@@ -42,7 +42,7 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
   };
 }
 
-/** The source whose first read has returned `first`. Readers have room for more than a sample. */
+/** The source whose first read has returned `first`. The buffers of readers are larger than a sample. */
 function startingWith(first: Uint8Array, rest: ByteSource): ByteSource {
   let isRead = false;
   return {
@@ -65,7 +65,7 @@ const codeOf = (sign: string) => sign.charCodeAt(0);
 const [QUOTE, BACKSLASH, COMMA, SPACE] = [...'"\\, '].map(codeOf) as [number, number, number, number];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [..."[]{}"].map(codeOf);
 
-/** Finds the values at the top, and the elements of arrays there, without parsing them. */
+/** Finds the top-level values, and the elements of top-level arrays, without parsing them. */
 class Splitter {
   readonly #maxBytes: number;
   /** The current value; null between values. */

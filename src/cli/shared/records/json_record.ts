@@ -101,7 +101,7 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
 }
 
-/** Text as UTF-8; anything else that JSON has, as JSON. */
+/** Text becomes UTF-8; any other JSON value becomes its JSON text. */
 function bytesOf(fields: Readonly<Record<string, unknown>>, name: "key" | "value"): Uint8Array | null {
   const base64 = fields[`${name}Base64`];
   if (base64 !== undefined) return base64Bytes(`${name}Base64`, base64);
@@ -132,7 +132,7 @@ function timestampOf(value: unknown): Long | undefined {
   );
 }
 
-/** Either an object, or a list of objects with key and value: a key may be there twice. */
+/** Either an object, or a list of objects with key and value, in which a key may occur twice. */
 function headersOf(value: unknown): Headers {
   if (value === undefined || value === null) return [];
   if (Array.isArray(value)) return value.map(headerOf);

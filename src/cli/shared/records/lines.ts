@@ -1,4 +1,4 @@
-/** Splits a stream of bytes into lines, without a copy of each. */
+/** Splits a stream of bytes into lines, without copying each line. */
 
 import type { UsageError } from "../../../core/errors.ts";
 
@@ -18,9 +18,9 @@ export const TOO_LONG = Symbol("a line that is too long");
 /** The text of a record, {@link TOO_LONG}, or the reason why the input has no record there. */
 export type Line = Uint8Array | typeof TOO_LONG | UsageError;
 
-/** The input as texts of records. {@link LineReader} has the meaning of the methods. */
+/** The input as texts of records. {@link LineReader} documents the methods. */
 export interface Lines {
-  /** The word for one of them in errors, such as "line" or "row". */
+  /** The word for one text in errors, such as "line" or "row". */
   readonly unit: string;
   next(): Line | undefined;
   fill(): Promise<boolean>;
@@ -57,7 +57,7 @@ export class LineReader implements Lines {
   #filled = this.#buffer.subarray(0, 0);
   #from = 0;
   #to = 0;
-  /** Up to here there is no line break behind {@link #from}. */
+  /** There is no line break between {@link #from} and this position. */
   #searched = 0;
   #atEnd = false;
   #skipping = false;

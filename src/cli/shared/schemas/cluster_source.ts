@@ -1,4 +1,4 @@
-/** The schemas of a Sluice cluster, asked for one by one over Kafka's protocol. */
+/** The schemas of a Sluice cluster, requested one by one over Kafka's protocol. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/utf8.ts";

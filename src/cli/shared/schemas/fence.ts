@@ -1,4 +1,4 @@
-/** The fence of a command. Its limits have the names that they have in the environment of a broker. */
+/** The fence of a command. Its limits use the same environment variables as those of a broker. */
 
 import { schemaRegistryConfigs } from "../../../config/table/schema_registry.ts";
 import { parseHumanValue } from "../../../config/sources/human_values.ts";

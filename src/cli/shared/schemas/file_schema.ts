@@ -7,7 +7,7 @@ import { CommandError } from "../../exit.ts";
 import { bodyOf } from "./schemas.ts";
 import type { SchemaBody } from "../../../registry/schema_finder.ts";
 
-/** Throws `CommandError` for one that cannot be parsed. */
+/** Throws `CommandError` for a schema that cannot be parsed. */
 export async function schemaOfFile(
   file: string,
   fence: Fence,

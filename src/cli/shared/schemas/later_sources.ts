@@ -1,4 +1,4 @@
-/** The schemas of records for commands that may never need one. */
+/** The schemas of records, loaded lazily for commands that may never need a schema. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { Fence } from "../../../registry/fence/fence.ts";
@@ -7,7 +7,7 @@ import { openFence } from "./fence.ts";
 import type { RegistryOptions } from "./registry.ts";
 import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
-/** Opened with the first question, and again with the next one when that failed. */
+/** Opened on the first request; after a failure, the next request tries again. */
 export function openSchemasLater(
   cluster: Cluster,
   options: RegistryOptions,

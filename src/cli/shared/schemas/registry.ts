@@ -52,7 +52,7 @@ export async function openRegistry(given: RegistryOptions, context: CliContext):
   return new RegistryClient(access, context.platform);
 }
 
-/** Whether a registry is named, and not the one of the cluster is meant. */
+/** Whether the user has named a registry, instead of using the cluster's registry. */
 export async function hasNamedRegistry(given: RegistryOptions, context: CliContext): Promise<boolean> {
   return (await settingsOf(given, context)).named !== null;
 }
@@ -66,7 +66,7 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
   return { config, options, named: url === undefined ? null : parseUrl(url) };
 }
 
-/** The login that only the registry has; null where it is that of the brokers. */
+/** The registry's own login; null when the registry uses the login of the brokers. */
 function ownLogin(config: ClientConfig): { readonly user: string; readonly password: string } | null {
   const text = config.get("basic.auth.user.info");
   if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
@@ -75,7 +75,7 @@ function ownLogin(config: ClientConfig): { readonly user: string; readonly passw
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
-/** Each node of ours has the registry at its HTTP port. */
+/** Each Sluice node serves the registry on its HTTP port. */
 async function registryOfCluster(options: ConnectionOptions, context: CliContext): Promise<string> {
   let reason = [
     "the cluster's schema registry is not reachable: no node serves HTTP to other machines",
@@ -109,7 +109,7 @@ async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<st
     : `${value("http.tls") === "true" ? "https" : "http"}://${formatAddress(place)}`;
 }
 
-/** Where others reach what listens at `listen`; null when they do not. */
+/** The address at which others reach a server that listens on `listen`; null when they cannot reach it. */
 export function httpPlace(listen: string, broker: Address): Address | null {
   if (!/:[1-9]\d*$/.test(listen)) return null;
   const { host, port } = parseAddress(listen);

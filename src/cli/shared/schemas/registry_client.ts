@@ -37,7 +37,7 @@ export interface SchemaEntry {
 }
 
 export interface RegistryAccess {
-  /** Where its routes begin, without a slash at the end. */
+  /** The base URL of its routes, without a trailing slash. */
   readonly url: string;
   readonly login: { readonly user: string; readonly password: string } | null;
   readonly credentials: HttpCredentials | null;

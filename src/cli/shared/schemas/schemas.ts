@@ -20,7 +20,7 @@ import {
 } from "../values/options.ts";
 import type { RegistryClient, SchemaEntry } from "./registry_client.ts";
 
-/** Longer input is no schema. */
+/** Longer input cannot be a schema. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 interface Reference {
@@ -84,7 +84,7 @@ export async function bodyOf(
     file,
     file === "-" ? await readAll(file, context, MAX_BYTES) : fileOf(file, context),
   );
-  // Only a line feed ends a comment, and some files have none.
+  // Only a line feed ends a comment, and some files have no line feeds.
   const schema = saved.replace(/\r\n?/g, "\n");
   if (schema.trim() === "") {
     throw new UsageError(`there is no schema in ${file === "-" ? "the input" : file}`);

@@ -97,11 +97,11 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
     async find(name, { topic, part }) {
       const usual = `${topic}-${part}`;
       const path = `/schemas/${typeof name === "string" ? "guids" : "ids"}/${name}`;
-      // The subject tells the context of an id.
+      // The subject determines the context of an id.
       const query = `subject=${encodeURIComponent(usual)}`;
       const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
       if (entry === null) return null;
-      // No other bytes are a GUID by accident.
+      // Unrelated bytes do not form a GUID by accident.
       if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);

@@ -1,4 +1,4 @@
-/** What commands read from a file or from standard input. */
+/** The input of commands, from a file or from standard input. */
 
 import { ByteWriter, textOf } from "../../../core/bytes/bytes.ts";
 import { UsageError } from "../../../core/errors.ts";
@@ -14,12 +14,12 @@ export const fileFlag = optional(option("-f", "--file", string({ metavar: "FILE"
 }));
 
 export interface Source extends ByteSource {
-  /** How much of it was read, from 0 to 1; null when its end is not known. */
+  /** The fraction that was read, from 0 to 1; null when the size is unknown. */
   part(): number | null;
   close(): void;
 }
 
-/** Opens a file, or standard input for "-" and without a name. */
+/** Opens a file, or standard input when the name is "-" or missing. */
 export function openSource(file: string | undefined, { process, platform }: CliContext): Source {
   if (file === undefined || file === "-") {
     return { read: (target) => process.stdin.read(target), part: () => null, close: () => {} };
@@ -37,7 +37,10 @@ export function openSource(file: string | undefined, { process, platform }: CliC
   };
 }
 
-/** All of a file, or of standard input for "-" and without a name. Throws {@link UsageError} for more than `maxBytes`. */
+/**
+ * Reads a whole file, or standard input when the name is "-" or missing. Throws {@link UsageError} for more than
+ * `maxBytes`.
+ */
 export async function readAll(
   file: string | undefined,
   context: CliContext,
@@ -63,21 +66,21 @@ export async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uin
   return writer.toBytes();
 }
 
-/** Longer input is something else. */
+/** Longer input cannot be a valid line. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const MAX_OBJECTS = 2_000_000;
 
 /** How the objects of an import are read. */
 export interface ImportFormat<T> {
-  /** The name of one of them: "schema". */
+  /** The word for one object, such as "schema". */
   readonly what: string;
-  /** The names of the fields that each needs, for an error. */
+  /** The names of the required fields, for an error message. */
   readonly fields: string;
   /** Null when a field is missing or wrong. */
   parse(fields: Readonly<Record<string, unknown>>): T | null;
 }
 
-/** Reads what an export has printed: JSON objects. Throws {@link UsageError} for everything else. */
+/** Reads the output of an export: JSON objects. Throws {@link UsageError} for any other input. */
 export async function readImport<T>(
   file: string | undefined,
   context: CliContext,

@@ -1,11 +1,16 @@
-/** Handles Ctrl-C: the first asks a command to stop, the second ends it at once. A closed terminal only asks. */
+/**
+ * Handles Ctrl-C: the first asks a command to stop, the second ends it at once. A closed terminal only asks the command
+ * to stop.
+ */
 
 import { type CliContext, ExitCode } from "../../context.ts";
 
 export interface Interrupts {
   /** Whether the command was asked to stop. */
   readonly asked: boolean;
-  /** The result of `work`, or undefined as soon as the command is asked to stop. One at a time. */
+  /**
+   * The result of `work`, or undefined as soon as the command is asked to stop. Only one call may be pending at a time.
+   */
   orAsked<T>(work: Promise<T>): Promise<T | undefined>;
   /** Asks the command to stop, as a first signal does. */
   ask(): void;
@@ -31,7 +36,7 @@ export function listenForInterrupts({ process }: CliContext, onAsked: () => void
     ask();
   };
   const releases = [process.onSignal("SIGINT", askOrExit), process.onSignal("SIGTERM", askOrExit)];
-  // It may come from the terminal and from the shell: the second is no hurry.
+  // SIGHUP may come from both the terminal and the shell, so a second SIGHUP does not force an exit.
   if (!process.outlivesTerminal) releases.push(process.onSignal("SIGHUP", ask));
   return {
     get asked() {

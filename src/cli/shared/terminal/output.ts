@@ -18,7 +18,7 @@ export const outputFlags = {
   heads: toggle("--heads", message`Print table headers in a pipe, too.`),
 };
 
-/** A cell: numbers stand on the right. On a terminal a text can have one of the styles of style.ts. */
+/** A cell: numbers are right-aligned. On a terminal a text can have one of the styles of style.ts. */
 export type Cell = string | Long | { readonly text: string; readonly style: (text: string) => string };
 
 /** A size: readable on a terminal, in bytes elsewhere; "?" when it is unknown. */
@@ -32,7 +32,7 @@ export interface Table {
   readonly rows: readonly (readonly Cell[])[];
 }
 
-/** What the columns of a table show of an item, by their heads; those that are false are left out. */
+/** The columns of a table by header, each with its value for an item; columns that are false are omitted. */
 type Columns<T> = Readonly<Record<string, ((item: T) => Cell) | false>>;
 
 /** A table with a row for each item. */
@@ -44,7 +44,7 @@ export function tableOf<T>(items: readonly T[], columns: Columns<T>): Table {
   };
 }
 
-/** Prints what a command has found as JSON or as a table. */
+/** Prints the result of a command as JSON or as a table. */
 export function printResult<T>(context: CliContext, found: readonly T[], columns: Columns<T>): Promise<void> {
   return context.isJson ? printJson(context, found) : printTable(context, tableOf(found, columns));
 }
@@ -54,7 +54,7 @@ export function printJson(context: CliContext, value: unknown): Promise<void> {
   return print(context, printExact(value, 2) + "\n");
 }
 
-/** Prints a table in the way that suits where it goes. */
+/** Prints a table in the format that suits the output stream. */
 export async function printTable(context: CliContext, table: Table): Promise<void> {
   const { stdout } = context.process;
   const text = stdout.isTerminal ? await drawn(table, context) : tabbed(table, context);

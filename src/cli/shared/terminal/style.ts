@@ -4,7 +4,7 @@ import pc from "picocolors";
 import { visible } from "../../../core/text/visible.ts";
 import type { OutputStream, Process } from "../../../platform/process.ts";
 
-/** Each makes one line of text stand out, in which nothing else steers the terminal. */
+/** Each style highlights one line of text, which contains no other terminal control sequences. */
 export type Style = Readonly<Record<"bold" | "dim" | "red" | "green" | "yellow", (text: string) => string>>;
 
 /** How to write to one of the process's streams. */

@@ -1,4 +1,6 @@
-/** What options and arguments are made of: the parts of the command-line library that commands use, and our own. */
+/**
+ * The building blocks of options and arguments: the parts of the command-line library that commands use, and our own.
+ */
 
 import { type Message, message, text as textTerm } from "@optique/core/message";
 import { multiple, withDefault } from "@optique/core/modifiers";
@@ -15,12 +17,12 @@ export { multiple, optional, withDefault } from "@optique/core/modifiers";
 export { argument, option } from "@optique/core/primitives";
 export { choice, integer, string } from "@optique/core/valueparser";
 
-/** A value that `parse` makes of a word; it throws {@link UsageError} to refuse one. */
+/** A value that `parse` converts from a word; `parse` throws {@link UsageError} for an invalid word. */
 export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T): ValueParser<"sync", T> {
   return {
     mode: "sync",
     metavar,
-    // Only parsers that ask questions use it.
+    // Only interactive parsers use the placeholder.
     placeholder: undefined as T,
     format: String,
     parse(input) {
@@ -34,7 +36,7 @@ export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T):
   };
 }
 
-/** `KEY=VALUE`; the value may be empty and may hold further signs of equality. */
+/** `KEY=VALUE`; the value may be empty and may contain further equals signs. */
 export function parsePair(text: string): readonly [string, string] {
   const at = text.indexOf("=");
   if (at < 1) throw new UsageError(`invalid setting "${text}"; expected KEY=VALUE`);
@@ -52,7 +54,7 @@ export const duration = valueOf("DURATION", parseMs);
 export const address = valueOf("HOST:PORT", parseAddress);
 export const pair = valueOf("KEY=VALUE", parsePair);
 
-/** At least one argument; `tooFew` says what is wanted. */
+/** At least one argument; `tooFew` describes the expected arguments. */
 export function someArguments<T>(parser: ValueParser<"sync", T>, tooFew: Message) {
   return multiple(argument(parser), { min: 1, errors: { tooFew } });
 }

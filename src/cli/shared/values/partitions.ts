@@ -7,9 +7,8 @@ import { messageOf, UsageError } from "../../../core/errors.ts";
 import { CommandError } from "../../exit.ts";
 
 /**
- * The topics, with those that match in place of each pattern: a regular expression that begins with `^`, or a name
- * with `*` or `?`. Throws
- * {@link CommandError} when there are none, unless they may come later.
+ * The topics, with each pattern replaced by its matches. A pattern is a regular expression that begins with `^`, or a
+ * name with `*` or `?`. Throws {@link CommandError} when there are no topics, unless they may be created later.
  */
 export async function matchingTopics(
   cluster: Cluster,
@@ -28,7 +27,7 @@ export async function matchingTopics(
 
 export const isPattern = (text: string) => /^\^|[*?]/.test(text);
 
-/** The test for the names that a pattern or a plain name stands for. Throws {@link UsageError}. */
+/** The test for the names that match a pattern or a plain name. Throws {@link UsageError}. */
 export function matcherOf(text: string): (name: string) => boolean {
   const ofWildcards = () => text.replace(/[^\w*?-]/g, "\\$&").replace(/\*+/g, ".*").replaceAll("?", ".");
   try {

@@ -10,7 +10,7 @@ import { valueOf } from "./options.ts";
 /** A position, or a time relative to now. */
 export type RelativePosition = Position | { readonly at: "ago"; readonly ms: number };
 
-/** {@link positionOf}; throws {@link UsageError} for a text that is no position. */
+/** {@link positionOf}; throws {@link UsageError} for an invalid position. */
 export function parsePosition(text: string): RelativePosition {
   const position = positionOf(text);
   if (position !== null) return position;
@@ -21,8 +21,8 @@ export function parsePosition(text: string): RelativePosition {
 }
 
 /**
- * `start`, `end`, an offset, `-N` records or `-15m` before the end or now, or a time; one in milliseconds is `@MS`, or
- * `s@MS` as in kcat. Null for everything else.
+ * `start`, `end`, an offset, `-N` records before the end, `-15m` before now, or a time. A time in milliseconds is
+ * `@MS`, or `s@MS` as in kcat. Null for everything else.
  */
 export function positionOf(text: string): RelativePosition | null {
   if (text === "start" || text === "beginning" || text === "earliest") return { at: "start" };
@@ -44,7 +44,7 @@ export function positionOf(text: string): RelativePosition | null {
 
 export const position = valueOf("POSITION", parsePosition);
 
-/** The position, with a time before now made a time. */
+/** The position, with a relative time converted to an absolute time. */
 export function absolutePosition(position: RelativePosition, nowMs: number): Position {
   return position.at === "ago" ? { at: "time", timestampMs: nowMs - position.ms } : position;
 }

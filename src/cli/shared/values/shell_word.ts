@@ -1,4 +1,4 @@
-/** Words of command lines that people are given to paste. */
+/** Quotes words of command lines that are printed for users to paste. */
 
 import { visible } from "../../../core/text/visible.ts";
 

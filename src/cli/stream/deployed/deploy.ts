@@ -1,4 +1,4 @@
-/** Gives a program to the cluster, and waits until a broker runs it. */
+/** Deploys a program to the cluster, and waits until a broker runs it. */
 
 import { join } from "node:path";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -41,7 +41,7 @@ export async function deployProgram(given: DeployOptions, context: CliContext): 
   });
 }
 
-/** Runs what declares the streams once, so that most errors show before anything is deployed. */
+/** Runs the code that declares the streams once, so that most errors appear before anything is deployed. */
 async function check(
   text: string,
   { file, name }: { readonly file: string; readonly name: string },
@@ -80,7 +80,7 @@ export async function withDeployments<T>(
   });
 }
 
-/** A broker joins each flag and its value with "=", and gives a flag without a value alone. */
+/** A broker joins each flag and its value with "=", and passes a flag that has no value by itself. */
 function flagsOf(options: DeployOptions, settings: readonly (readonly [string, string])[]): ProgramFlags {
   const ms = (time: number | undefined) => time === undefined ? undefined : `${time}ms`;
   const flags = Object.entries({

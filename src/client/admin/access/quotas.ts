@@ -6,7 +6,7 @@ import type { Cluster } from "../../cluster.ts";
 import { mustSucceed } from "../../errors.ts";
 import { callController } from "../call.ts";
 
-/** A part of a quota's entity; the name null is the default for all without a quota of their own. */
+/** A part of a quota's entity; a null name means the default for all entities without their own quota. */
 export interface QuotaPart {
   readonly entityType: string;
   readonly entityName: string | null;

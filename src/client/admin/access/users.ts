@@ -35,7 +35,7 @@ export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
   })).sort((one, other) => one.name < other.name ? -1 : 1);
 }
 
-/** Sets a password for every mechanism, which creates the user if needed. Kafka accepts one mechanism a request. */
+/** Sets a password for every mechanism, which creates the user if needed. Kafka accepts one mechanism per request. */
 export async function setPassword(
   cluster: Cluster,
   user: string,

@@ -20,7 +20,7 @@ export interface ThrottledMove extends TopicPartition {
   readonly adding: readonly number[];
 }
 
-/** Limits the bytes a second that each broker sends and fetches for these moves. Returns what was refused. */
+/** Limits the bytes per second that each broker sends and fetches for these moves. Returns the rejected changes. */
 export async function setThrottle(
   cluster: Cluster,
   moves: readonly ThrottledMove[],
@@ -43,7 +43,7 @@ export async function setThrottle(
   return outcomes;
 }
 
-/** The topics with a throttle, including ones left behind. */
+/** The topics with a throttle, including throttles that were left behind. */
 export async function throttledTopics(cluster: Cluster): Promise<string[]> {
   const names = (await listTopics(cluster)).map(({ name }) => name);
   const [leaders, followers] = await Promise.all([

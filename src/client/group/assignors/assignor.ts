@@ -40,8 +40,8 @@ export function emptyAssignments(members: readonly AssignorMember[]): Map<string
 }
 
 /**
- * The order of members that Kafka's assignors share: static members by their instance id, then the others by member
- * id. Static members so keep their partitions over restarts, which change their member id.
+ * The order of members in all of Kafka's assignors: static members by their instance id, then the others by member id.
+ * This lets static members keep their partitions across restarts, which change their member id.
  */
 export function inOrder(members: readonly AssignorMember[]): AssignorMember[] {
   return [...members].sort((a, b) => {

@@ -1,7 +1,7 @@
 /**
- * The assignor "cooperative-sticky" (KIP-429): first balances as well as possible, then moves as little as possible.
- * A partition that moves is first only taken from its owner. The owner joins again after giving it up, and this
- * second rebalance assigns it to its new owner. Racks (KIP-881) are ignored.
+ * The assignor "cooperative-sticky" (KIP-429): first balances as well as possible, then moves as little as possible. A
+ * partition that moves is at first only revoked from its owner. The owner then joins again, and this second rebalance
+ * assigns the partition to its new owner. Racks (KIP-881) are ignored.
  */
 
 import { addTo } from "../../../core/collections/lists.ts";

@@ -1,8 +1,8 @@
 /**
- * Makes the loads of members as equal as their subscriptions allow. When no member can take a partition directly from
- * a fuller one, a chain may help: A gives one to B, and B gives another one to C. When no chain is left that ends at
- * a member with two fewer than its start, the sum of the squared loads is minimal (Harvey et al., "Semi-matchings for
- * bipartite graphs and load balancing", 2003).
+ * Makes the loads of members as equal as their subscriptions allow. When no member can take a partition directly from a
+ * more loaded member, a chain may help: A gives a partition to B, and B gives another partition to C. When no chain
+ * ends at a member with two fewer partitions than its first member, the sum of the squared loads is minimal (Harvey et
+ * al., "Semi-matchings for bipartite graphs and load balancing", 2003).
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -22,7 +22,7 @@ export interface Dealt {
   readonly candidates: ReadonlyMap<string, readonly number[]>;
 }
 
-/** A link in a chain: the member before it gives it a partition of a topic. */
+/** A link in a chain: a member receives a partition of a topic from the previous member. */
 interface Link {
   readonly from: number;
   readonly topic: string;
@@ -47,7 +47,7 @@ export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
   }
 }
 
-/** The nearest member that has at least two fewer than `giver`; `links` then leads back from it. */
+/** The nearest member that has at least two fewer partitions than `giver`; `links` then leads back from that member. */
 function findTaker(
   { loads, candidates }: Dealt,
   held: readonly ReadonlyMap<string, readonly number[]>[],

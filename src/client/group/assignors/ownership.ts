@@ -1,6 +1,6 @@
 /**
- * The owners of partitions before a rebalance, as members claim them. Of several claims the newest generation wins
- * (KIP-792); between two of the same generation, none.
+ * The owners of partitions before a rebalance, as members claim them. Of several claims, the newest generation wins
+ * (KIP-792); if two claims have the same generation, neither wins.
  */
 
 import { ByteReader } from "../../../core/bytes/bytes.ts";
@@ -9,7 +9,7 @@ import type { AssignorMember, PartitionCounts } from "./assignor.ts";
 
 /** No member. */
 export const NOBODY = -1;
-/** Several members of one generation. */
+/** Marks a partition that several members of one generation claim. */
 export const CONTESTED = -2;
 
 /** All partitions to assign, numbered in the order of topics and indexes, and all members by rank. */

@@ -1,6 +1,6 @@
 /**
- * Balances partitions over members while moving as few as possible (KIP-54): first every member keeps its partitions
- * up to its fair share, then the rest goes to those with the fewest.
+ * Balances partitions over members while moving as few as possible (KIP-54): first every member keeps its partitions up
+ * to its fair share, then the rest go to the members with the fewest partitions.
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -30,7 +30,10 @@ export function balanceEqual(ownership: Ownership): Owners {
   return owners;
 }
 
-/** Assigns partitions without an owner in turn, until each member has its fair share and the first ones one more. */
+/**
+ * Assigns partitions without an owner round-robin, until each member has its fair share and the first members have one
+ * more.
+ */
 function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number): void {
   const targets = loads.map((load) => Math.max(load, fair));
   for (let rank = 0, left = extras; left > 0; rank++) {

@@ -66,10 +66,10 @@ export class Commits {
     await this.#running;
   }
 
-  /** The member as a commit names it. Throws {@link BrokerError} when it is not in the group. */
+  /** The member's identity for a commit. Throws {@link BrokerError} when the member is not in the group. */
   committer(): Committer {
     const { membership: { memberId, generationId }, options: { groupId, groupInstanceId } } = this.#parts;
-    // The coordinator takes such a commit for one of an administrator, and may accept it.
+    // The coordinator treats such a commit as an administrator's commit, and may accept it.
     if (generationId === NO_GENERATION) throw notAMember(groupId);
     return { groupId, memberId, generationId, groupInstanceId };
   }

@@ -32,7 +32,10 @@ type RequiredOptions = Pick<GroupConsumerOptions, "groupId" | "topics">;
 
 const NO_PARTITIONS: TopicPartitions = new Map();
 const REJOIN_BACKOFF_MS = 500;
-/** How long to look for an assigned partition: the leader may have asked a broker that knew it earlier. */
+/**
+ * How long to wait for the metadata of an assigned partition: the group leader may have used a broker that knew the
+ * partition earlier.
+ */
 const METADATA_WAIT_MS = 5_000;
 
 export class GroupConsumer {
@@ -46,10 +49,12 @@ export class GroupConsumer {
   readonly #positions = new ReadPositions();
   readonly #commits: Commits;
   #topics: readonly string[];
-  /** Counts the calls of {@link rejoin}, and how many of them there had been when the last JoinGroup request was made. */
+  /** Counts the calls of {@link rejoin}, and stores the count at the time of the last JoinGroup request. */
   #news = 0;
   #toldNews = 0;
-  /** How many partitions the topics had when the member joined first: later ones are read from their start. */
+  /**
+   * The partition counts of the topics when the member first joined: partitions added later are read from their start.
+   */
   #firstCounts: ReadonlyMap<string, number> | null = null;
   #owned: TopicPartitions = NO_PARTITIONS;
   /** The value of the membership's `losses` when the current partitions were assigned. */
@@ -69,7 +74,7 @@ export class GroupConsumer {
   #wakeAtMs = Infinity;
   #topicsDueMs = Infinity;
   #running: Promise<unknown> = Promise.resolve();
-  /** Whether it is waiting. Otherwise its caller or its listener is working, and must not take too long. */
+  /** Whether the consumer is waiting. Otherwise its caller or its listener is working, and must not take too long. */
   #isIdle = false;
   #lastIdleMs: number;
   #closed = false;
@@ -133,8 +138,8 @@ export class GroupConsumer {
 
   /**
    * Waits for the next records of the member's partitions; null once the consumer is closed. A call confirms that the
-   * records before have been processed. Rejects with `BrokerError` when the group refuses this member or a partition
-   * cannot be read, and with `UnreachableError` when no broker answers.
+   * previous records have been processed. Rejects with `BrokerError` when the group rejects this member or a partition
+   * cannot be read, and with `UnreachableError` when no broker responds.
    */
   async next(): Promise<FetchedRecords | null> {
     if (this.#closed) return null;
@@ -151,8 +156,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Commits and follows rebalances for a caller that takes long with the last records of {@link next}. Resolves with
-   * whether the rest of them is still this member's to process. Rejects like {@link next}.
+   * Commits and follows rebalances for a caller that needs a long time for the last records of {@link next}. Resolves
+   * with whether this member should still process the remaining records. Rejects like {@link next}.
    */
   async keepUp(): Promise<boolean> {
     if (this.#closed) return false;
@@ -181,7 +186,10 @@ export class GroupConsumer {
     this.#membership.requestRejoin(reason);
   }
 
-  /** Returns no more records of a partition until {@link resume}. Fetched ones are fetched again then. */
+  /**
+   * Returns no more records of a partition until {@link resume}. Records that were already fetched are then fetched
+   * again.
+   */
   pause(place: TopicPartition): void {
     this.#fetcher.remove(place);
     if (this.#ready !== null && keyOf(this.#ready) === keyOf(place)) this.#ready = null;
@@ -303,7 +311,7 @@ export class GroupConsumer {
     });
   }
 
-  /** An unreachable cluster is an error at first; later, brokers may come back. */
+  /** An unreachable cluster is an error only at the start; later, brokers may come back. */
   async #onJoinError(): Promise<void> {
     const error = this.#joinError;
     this.#joinError = null;
@@ -436,7 +444,7 @@ export class GroupConsumer {
     return this.#membership.generationId !== NO_GENERATION && this.#membership.losses === this.#lossesSeen;
   }
 
-  /** Lets the leader check for new partitions if that is due. Returns when it is due again. */
+  /** Lets the leader check for new partitions if the check is due. Returns when the next check is due. */
   #watchTopicsIfDue(): number {
     if (this.#nowMs() < this.#topicsDueMs) return this.#topicsDueMs;
     this.#topicsDueMs = this.#nowMs() + this.#options.metadataMaxAgeMs;
@@ -477,7 +485,7 @@ export class GroupConsumer {
     });
   }
 
-  /** One timer for the earliest due time; later ones set it again. */
+  /** Keeps one timer for the earliest due time; it is set again for later times. */
   #wakeAt(dueMs: number): void {
     if (dueMs >= this.#wakeAtMs || this.#closed) return;
     this.#wakeTimer?.cancel();

@@ -9,7 +9,7 @@ import type { MembershipOptions } from "./options.ts";
 
 export interface JoinOnceOptions extends MembershipOptions {
   readonly topics: ReadonlySet<string>;
-  /** Of an earlier join; empty for a new member. */
+  /** The member id from an earlier join; empty for a new member. */
   readonly memberId: string;
 }
 
@@ -24,9 +24,9 @@ export interface GroupSeat {
 }
 
 /**
- * Joins, assigns partitions if the member leads, and resolves with its own. Throws `BrokerError` when the group
- * refuses it, `UnreachableError` when the coordinator does not answer, and `NetworkError` when the rebalance does not
- * finish within its timeout.
+ * Joins, assigns partitions if the member is the leader, and resolves with the member's own partitions. Throws
+ * `BrokerError` when the group rejects the member, `UnreachableError` when the coordinator does not respond, and
+ * `NetworkError` when the rebalance does not finish within its timeout.
  */
 export async function joinOnce(cluster: Cluster, options: JoinOnceOptions): Promise<GroupSeat> {
   const coordinator = new CoordinatorClient(cluster, options.groupId);

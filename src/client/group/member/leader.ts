@@ -1,4 +1,4 @@
-/** The work of a group's leader: assigns partitions, and checks whether topics have more of them. */
+/** The work of a group's leader: assigns partitions, and checks whether topics have new partitions. */
 
 import { messageOf } from "../../../core/errors.ts";
 import type { Cluster } from "../../cluster.ts";
@@ -6,14 +6,14 @@ import type { Assignments, Assignor, AssignorMember } from "../assignors/assigno
 
 export class Leader {
   readonly #cluster: Cluster;
-  /** The topics of all members and how many partitions they had then. */
+  /** The topics of all members, with their partition counts at the last lookup. */
   #counts: ReadonlyMap<string, number> = new Map();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Finds the partitions of all topics, whose number {@link whatChanged} compares with later ones. */
+  /** Finds the partition counts of all topics, which {@link whatChanged} compares with later counts. */
   async watch(members: readonly AssignorMember[]): Promise<void> {
     const topics = new Set(members.flatMap(({ subscription }) => [...subscription.topics]));
     this.#counts = await this.#count(topics);
@@ -26,7 +26,10 @@ export class Leader {
     return assignor.assign(existing, members);
   }
 
-  /** Why a new assignment is needed, or null. Never rejects: a cluster that does not answer has no news. */
+  /**
+   * The reason why a new assignment is needed, or null. Never rejects: a cluster that does not respond counts as
+   * unchanged.
+   */
   async whatChanged(): Promise<string | null> {
     try {
       const now = await this.#count(this.#counts.keys());

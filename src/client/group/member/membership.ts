@@ -45,7 +45,7 @@ export interface Joined {
   readonly assignor: Pick<Assignor, "name">;
   readonly assigned: TopicPartitions;
   readonly isLeader: boolean;
-  /** The value of {@link Membership.losses} when it began. */
+  /** The value of {@link Membership.losses} when this generation began. */
   readonly losses: number;
 }
 
@@ -96,7 +96,7 @@ export class Membership {
   #generationId = NO_GENERATION;
   #rejoinReason: string | null = "first join";
   #failure: Error | null = null;
-  /** The timer for the next heartbeat; while the member leaves, for the end of its wait. */
+  /** The timer for the next heartbeat; while the member is leaving, the timer for the end of its wait. */
   #timer: Timer | null = null;
   #losses = 0;
   #left = false;
@@ -187,8 +187,9 @@ export class Membership {
   }
 
   /**
-   * Cancels an attempt to join that waits for other members: it rejects. One that only waits for the leader's
-   * assignment gets some time to finish, because the group accepts no commit before. Call it only before leaving.
+   * Cancels a join attempt that waits for other members; the attempt rejects. An attempt that only waits for the
+   * leader's assignment gets some time to finish, because the group accepts no commit until then. Call this only before
+   * leaving.
    */
   stopJoining(): void {
     const { coordinator, cluster } = this.#parts;
@@ -209,7 +210,7 @@ export class Membership {
     await this.#giveUp(reason);
   }
 
-  /** Forgets the membership at once, then tells the coordinator. */
+  /** Drops the membership at once, then notifies the coordinator. */
   async #giveUp(reason: string): Promise<void> {
     this.#stopHeartbeats();
     const { coordinator, options, cluster } = this.#parts;
@@ -234,9 +235,10 @@ export class Membership {
   }
 
   /**
-   * The response comes when all members have joined, which may take the whole rebalance timeout. The request is repeated
-   * meanwhile, each time after the request timeout: a coordinator whose machine has lost its power says nothing, and the
-   * group may have another one by now. The coordinator knows the member by its id, and answers the last request.
+   * The response arrives when all members have joined, which may take the whole rebalance timeout. Meanwhile the
+   * request is resent after each request timeout: a coordinator whose machine has lost power never responds, and the
+   * group may have another coordinator by now. The coordinator identifies the member by its id, and responds to the
+   * last request.
    */
   #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
     const { coordinator, options } = this.#parts;
@@ -295,7 +297,10 @@ export class Membership {
     }
   }
 
-  /** Sends the assignments if the member leads, and resolves with its own; null when it must join again. */
+  /**
+   * Sends the assignments if the member is the leader, and resolves with the member's own assignment; null when the
+   * member must join again.
+   */
   async #sync(voice: MemberVoice, response: JoinResponse): Promise<Joined | null> {
     const assignor = this.#assignors.find(({ name }) => name === response.protocolName);
     if (assignor === undefined) {

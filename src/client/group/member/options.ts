@@ -11,7 +11,7 @@ export interface MembershipOptions {
   readonly groupId: string;
   /** Makes the member a static one, which may restart without a rebalance (KIP-345); null for a dynamic member. */
   readonly groupInstanceId: string | null;
-  /** In order of preference; the group uses one that all its members have. */
+  /** In order of preference; the group uses an assignor that all its members support. */
   readonly assignors: readonly (AssignorName | Assignor)[];
   /** The session timeout: without a heartbeat for so long the member is removed, in milliseconds. */
   readonly sessionTimeoutMs: number;
@@ -31,8 +31,8 @@ export const defaultMembershipOptions: Omit<MembershipOptions, "groupId"> = {
 /** Receives the changes of a member's partitions, between two polls. The next poll waits for the returned promise. */
 export interface RebalanceListener {
   /**
-   * The member is about to join again, and keeps its partitions until {@link onAssigned} or {@link onRevoked}. Offsets
-   * that are committed between may be refused, because the generation ends at any time.
+   * The member is about to join again, and keeps its partitions until {@link onAssigned} or {@link onRevoked}. Commits
+   * in between may be rejected, because the generation can end at any time.
    */
   onJoining?(): void | Promise<void>;
   /** The member's new partitions. */
@@ -46,9 +46,11 @@ export interface RebalanceListener {
 /** The options of a consumer in a group. */
 export interface GroupConsumerOptions extends MembershipOptions {
   readonly topics: readonly string[];
-  /** With "consumer" (KIP-848) the coordinator has the assignor, the session timeout and the heartbeat interval. */
+  /**
+   * With "consumer" (KIP-848) the coordinator determines the assignor, the session timeout and the heartbeat interval.
+   */
   readonly protocol: "classic" | "consumer";
-  /** The start position for partitions without a committed offset; those that are new are read from their start. */
+  /** The start position for partitions without a committed offset; new partitions are read from their start. */
   readonly startAt: Position;
   /** The interval of automatic commits, in milliseconds; null leaves them to the caller. */
   readonly autoCommitIntervalMs: number | null;

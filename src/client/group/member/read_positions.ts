@@ -19,7 +19,7 @@ interface Progress extends TopicPartition {
 export class ReadPositions {
   readonly #partitions = new Map<string, Progress>();
 
-  /** Adds a partition that is read from its committed offset, or without one from `offset`. */
+  /** Adds a partition that is read from its committed offset, or from `offset` if nothing is committed. */
   start({ topic, partition }: TopicPartition, offset: number, committed?: CommittedOffset): void {
     this.#partitions.set(keyOf({ topic, partition }), {
       topic,

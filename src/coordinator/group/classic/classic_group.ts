@@ -25,7 +25,7 @@ export interface MemberProtocol {
   readonly metadata: Uint8Array;
 }
 
-/** The fewest bytes of a member's metadata, whichever protocol is selected. */
+/** The minimum size in bytes of a member's metadata, whichever protocol is selected. */
 export function leastBytesOf(protocols: readonly MemberProtocol[]): number {
   let least = Infinity;
   for (const { metadata } of protocols) least = Math.min(least, metadata.length);
@@ -64,14 +64,14 @@ export interface Member {
   /** In the member's order of preference, each name once. */
   protocols: readonly MemberProtocol[];
   assignment: Uint8Array;
-  /** Whether it still waits for its first JoinGroup response, which does not keep it alive. */
+  /** Whether the member still waits for its first JoinGroup response; this wait does not keep it alive. */
   isNew: boolean;
   awaitingJoin: Waiting | null;
   awaitingSync: Waiting | null;
   readonly session: Deadline<GroupTimer>;
 }
 
-/** A member that waits for nothing. */
+/** A member with no pending request. */
 export function newMember(
   group: ClassicGroup,
   known: Omit<Member, "isNew" | "awaitingJoin" | "awaitingSync" | "session">,
@@ -82,7 +82,7 @@ export function newMember(
 
 /** The remaining delay of a first rebalance, in which more members may join. */
 export interface InitialRebalance {
-  /** The part that is running now. */
+  /** The part of the delay that is running now. */
   delayMs: number;
   /** The time that may still be added when a new member joins during this phase. */
   remainingMs: number;
@@ -111,7 +111,7 @@ export class ClassicGroup implements Group {
   awaitingJoinCount = 0;
   /** How many members support each protocol. */
   readonly protocolSupport = new Map<string, number>();
-  /** The fewest bytes of all members' metadata, whichever protocol is selected. */
+  /** The minimum size in bytes of all members' metadata, whichever protocol is selected. */
   leastMetadataBytes = 0;
   /** The topics of all members; null when the broker cannot know. */
   subscribedTopics: ReadonlySet<string> | null = null;
@@ -145,7 +145,7 @@ export class ClassicGroup implements Group {
     return this.protocolType === CONSUMER_PROTOCOL_TYPE;
   }
 
-  /** Whether every member waits for the end of the join phase, and no pending one is missing. */
+  /** Whether every member has a JoinGroup request waiting, and no pending member has yet to join. */
   get hasAllMembersJoined(): boolean {
     return this.awaitingJoinCount === this.members.size && this.pendingJoin.size === 0;
   }
@@ -223,8 +223,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * The protocol of the next generation: of those that all members support, the one that most members prefer; of
-   * equally popular ones, the one that got its first vote earlier.
+   * The protocol of the next generation: among the protocols that all members support, the one that most members
+   * prefer. In a tie, the protocol that got its first vote earlier wins.
    */
   selectProtocol(): string {
     const votes = new Map<string, number>();

@@ -1,6 +1,6 @@
 /**
- * JoinGroup: a member comes to a group, or comes back to it. KIP-62 (rebalance timeout), KIP-134 (initial delay),
- * KIP-345 (static members), KIP-389 (group.max.size), KIP-394 (member ids), KIP-814 (skipAssignment).
+ * JoinGroup: a member joins or rejoins a group. KIP-62 (rebalance timeout), KIP-134 (initial delay), KIP-345 (static
+ * members), KIP-389 (group.max.size), KIP-394 (member ids), KIP-814 (skipAssignment).
  */
 
 import { isSameList } from "../../../core/collections/lists.ts";
@@ -39,9 +39,9 @@ export interface Join {
   readonly waiting: Waiting;
   readonly context: GroupRequestContext;
   readonly request: JoinGroupRequest;
-  /** Each name once; the bytes are still those of the request. */
+  /** No duplicate names; the bytes still belong to the request. */
   readonly protocols: readonly MemberProtocol[];
-  /** Before version 1 a member has as long to rejoin as its session lasts. */
+  /** Before version 1 the rebalance timeout equals the session timeout. */
   readonly rebalanceTimeoutMs: number;
 }
 
@@ -61,7 +61,7 @@ export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGrou
     if (consumerGroup.members.size > 0) {
       return joinConsumerGroup(shard, consumerGroup, event, join.protocols);
     }
-    // The id becomes that of a classic group, with the offsets, by the time the client asks again.
+    // By the time the client retries, the group id and its offsets belong to a classic group.
     shard.write(request.groupId, consumerGroup.tombstones(), () => {});
     return refuse(shard, join, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
@@ -125,8 +125,8 @@ function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protoc
 }
 
 /**
- * The record of the next generation has the members that have come, and the static ones, whose places are kept. Others
- * may have crashed: a new member gets their space, and is removed when they come back and need it.
+ * The next generation's record holds the members that have joined, and the static members, whose places are reserved.
+ * The others may have crashed: a new member gets their space, and is removed if they return and need it.
  */
 function makeRoomInRecord(
   shard: GroupShardState,
@@ -152,8 +152,8 @@ function makeRoomInRecord(
 }
 
 /**
- * While the group rebalances, the members that have come count: the last to rejoin a group that has become too large
- * are the ones that must go.
+ * During a rebalance only the members that have rejoined count: if the group has become too large, the last members to
+ * rejoin must leave.
  */
 function isWithinMaxSize(shard: GroupShardState, group: ClassicGroup, existing: Member | undefined): boolean {
   const { maxSize } = shard.config;
@@ -249,7 +249,8 @@ function addMember(shard: GroupShardState, group: ClassicGroup, join: Join, memb
   member.awaitingJoin = join.waiting;
   group.addMember(member, join.request.protocolType);
   if (group.initialRebalance !== null) group.initialRebalance.newMemberAdded = true;
-  // A member that does not know its id cannot send heartbeats, and it cannot be seen whether its client hung up.
+  // A member that does not know its id cannot send heartbeats, and the coordinator cannot see whether its client has
+  // disconnected.
   shard.armSession(member, shard.config.newMemberJoinTimeoutMs);
   const reason = join.request.reason ?? "new member";
   rebalanceOrCompleteJoin(shard, group, `${memberId}: ${reason}`);

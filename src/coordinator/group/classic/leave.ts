@@ -1,4 +1,4 @@
-/** LeaveGroup: members go, one or (from version 3) many at a time. KIP-345 (batched), KIP-800 (reasons). */
+/** LeaveGroup: one member leaves, or (from version 3) many at once. KIP-345 (batched), KIP-800 (reasons). */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { LeaveGroupResponse } from "../../../protocol/messages/13_leave_group.ts";

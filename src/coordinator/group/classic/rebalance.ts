@@ -14,11 +14,11 @@ import { type ClassicGroup, type Member, NO_BYTES, type Waiting } from "./classi
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 
-/** A member may claim a rebalance timeout of zero; waiting again and again needs a pause. */
+/** A member may request a rebalance timeout of zero, so repeated waits need a minimum pause. */
 const SHORTEST_WAIT_MS = 100;
 export const NO_ASSIGNMENTS: ReadonlyMap<string, Uint8Array> = new Map();
 
-/** A JoinGroup response that refuses; before version 7 the protocol name cannot be null. */
+/** A JoinGroup error response; before version 7 the protocol name cannot be null. */
 export function joinError(waiting: Waiting, errorCode: number, memberId: string): JoinGroupResponse {
   return {
     errorCode,
@@ -69,7 +69,7 @@ export function answerJoin(
   return true;
 }
 
-/** Lets a member's JoinGroup wait; an older one that still waits was abandoned by its sender. */
+/** Parks a member's JoinGroup request. An older request that is still parked was abandoned by its sender. */
 export function parkJoin(
   shard: GroupShardState,
   group: ClassicGroup,
@@ -106,8 +106,8 @@ export function answerSync(
 }
 
 /**
- * Takes a member out of the group without moving the group on. What it waits for is answered with `errorCode`, so
- * that a live member joins again.
+ * Removes a member without advancing the group's state. Its waiting requests fail with `errorCode`, so that a live
+ * member rejoins.
  */
 export function dropMember(
   shard: GroupShardState,
@@ -121,7 +121,7 @@ export function dropMember(
   group.removeMember(member);
 }
 
-/** Moves the group on after its membership or a member's protocols changed. */
+/** Advances the group's state after its membership or a member's protocols changed. */
 export function rebalanceOrCompleteJoin(shard: GroupShardState, group: ClassicGroup, reason: string): void {
   if (group.state === "PreparingRebalance") maybeCompleteJoin(shard, group);
   else prepareRebalance(shard, group, reason);
@@ -180,7 +180,7 @@ function completeJoin(shard: GroupShardState, group: ClassicGroup): void {
     if (absent) dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   }
   if (group.members.size > 0 && !electJoinedLeader(group)) {
-    // Only static members are left and none came: wait until one does or their sessions end.
+    // Only static members are left and none has rejoined: wait until one rejoins or their sessions expire.
     shard.armIn(group.joinDeadline, Math.max(group.rebalanceTimeoutMs, SHORTEST_WAIT_MS));
     return;
   }
@@ -265,8 +265,8 @@ export function setAssignments(
 export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (member === undefined) return;
-  // A member that waits for an answer cannot send heartbeats; the answer starts the session again. That does not hold
-  // for a new member: only its session shows that its client is gone.
+  // A member that waits for a response cannot send heartbeats; the response restarts its session. A new member is the
+  // exception: only its session timeout shows that its client is gone.
   if (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null)) return;
   dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);

@@ -1,6 +1,6 @@
 /**
- * A static member that comes back without its member id takes the place of the one it was (KIP-345). If that changes
- * nothing for the others, there is no rebalance (KIP-814 lets a leader know that it need not assign again).
+ * A static member that rejoins without its member id replaces its former entry (KIP-345). If that changes nothing for
+ * the other members, there is no rebalance (KIP-814 lets a leader know that it need not assign again).
  */
 
 import { assert } from "../../../core/assert.ts";
@@ -87,7 +87,7 @@ function takePlace(shard: GroupShardState, group: ClassicGroup, from: Member, to
   shard.armSession(to);
 }
 
-/** Stores the group with the new id, then answers for the current generation. */
+/** Stores the group with the new id, then responds with the current generation. */
 function persistReplacement(
   shard: GroupShardState,
   group: ClassicGroup,
@@ -101,7 +101,8 @@ function persistReplacement(
     group,
     records: [groupMetadataRecord(group, assignments)],
     onSettled: (errorCode) => {
-      // A rebalance that began meanwhile answers this member, or has; another replacement has fenced it.
+      // If a rebalance began meanwhile, it sends or has sent this member's response. If the member was replaced again,
+      // it has been fenced.
       if (group.state !== "Stable" || replacement.awaitingJoin !== waiting) return;
       if (errorCode === ErrorCode.NONE) {
         answerJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));

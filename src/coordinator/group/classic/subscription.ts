@@ -1,7 +1,7 @@
 /**
  * Reads which topics a member of the "consumer" protocol type subscribes to. Every version of
- * ConsumerProtocolSubscription begins like version 0 (an int16 version, then the topics), so that is all that is
- * read. The bytes are a client's own business: what cannot be read is not an error.
+ * ConsumerProtocolSubscription begins like version 0 (an int16 version, then the topics), so only that part is read.
+ * The bytes belong to the client, so unreadable bytes are not an error.
  */
 
 import { ByteReader } from "../../../core/bytes/bytes.ts";

@@ -1,4 +1,4 @@
-/** SyncGroup: the leader hands in what it assigned, every member receives its share. KIP-345, KIP-559. */
+/** SyncGroup: the leader submits the assignments, and every member receives its own. KIP-345, KIP-559. */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { SyncGroupRequest } from "../../../protocol/messages/14_sync_group.ts";
@@ -56,14 +56,14 @@ function validateSync(
   return group.state === "PreparingRebalance" ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }
 
-/** Older clients do not name it, which matches any value. */
+/** Older clients omit the value, which then matches anything. */
 function differs(requested: string | null, known: string | null): boolean {
   return requested !== null && known !== null && requested !== known;
 }
 
 /** Stores the leader's assignments; once they are committed, the generation is stable. */
 function persistAssignments(shard: GroupShardState, group: ClassicGroup, request: SyncGroupRequest): void {
-  // The leader asks again while its first answer is on its way to the log: that one counts.
+  // The leader has retried while its first assignment is in flight to the log. The first assignment wins.
   if (group.assignmentAppendId !== 0) return;
   const assignments = new Map<string, Uint8Array>();
   for (const { memberId, assignment } of request.assignments) {

@@ -45,7 +45,7 @@ export function validateClassicCommit(group: ClassicGroup, { type, request }: Co
   }
   const errorCode = validateGeneration(group, request, generationId);
   if (errorCode !== ErrorCode.NONE) return errorCode;
-  // The member has joined this generation but cannot know yet what it owns in it.
+  // The member has joined this generation but cannot know its assignment yet.
   const isTooEarly = !isTransactional && group.state === "CompletingRebalance";
   return isTooEarly ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }

@@ -1,4 +1,4 @@
-/** Whether a member of a consumer group may commit offsets, or read those that it begins with (KIP-848). */
+/** Checks whether a member of a consumer group may commit offsets or fetch its starting offsets (KIP-848). */
 
 import type { Uuid } from "../../../core/ids.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";

@@ -1,6 +1,6 @@
 /**
- * A group of the consumer protocol (KIP-848): the coordinator assigns the partitions, and each member learns with its
- * heartbeats what is its own. All of this state is made by records of `__consumer_offsets`, once they are committed.
+ * A group of the consumer protocol (KIP-848): the coordinator assigns the partitions, and each member learns its
+ * assignment through its heartbeats. All of this state is built from committed records of `__consumer_offsets`.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -17,7 +17,10 @@ import { groupTombstones } from "./records/tombstones.ts";
 
 /** Partitions by the id of their topic. */
 export type Assignment = ReadonlyMap<Uuid, readonly number[]>;
-/** Partitions of a member, each with the member's epoch when it got it: older ones do not commit offsets for it. */
+/**
+ * A member's partitions, each with the member epoch in which it was assigned. Older epochs cannot commit offsets for
+ * that partition.
+ */
 export type Owned = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 
 export const NO_PARTITIONS: ReadonlyMap<Uuid, never> = new Map<Uuid, never>();
@@ -25,9 +28,9 @@ export const NO_PARTITIONS: ReadonlyMap<Uuid, never> = new Map<Uuid, never>();
 /** The progress of a member towards its assignment, with Kafka's numbers. */
 export const MemberState = {
   STABLE: 0,
-  /** It still has partitions that others wait for. */
+  /** The member still owns partitions that other members wait for. */
   UNREVOKED: 1,
-  /** It waits for partitions that others still have. */
+  /** The member waits for partitions that other members still own. */
   UNRELEASED: 2,
 } as const;
 
@@ -41,7 +44,7 @@ export interface ConsumerMember {
   readonly clientId: string;
   readonly clientHost: string;
   readonly topicNames: readonly string[];
-  /** Topics are also subscribed to by this pattern; empty for none. */
+  /** A pattern by which the member subscribes to further topics; empty for none. */
   readonly pattern: string;
   readonly rebalanceTimeoutMs: number;
   /** Null for the group's choice. */
@@ -53,22 +56,25 @@ export interface ConsumerMember {
   readonly assigned: Owned;
   /** The partitions that it must give up before it gets others. */
   readonly revoking: Owned;
-  /** Set for a member that speaks the classic protocol, as some do while a group changes over. */
+  /** Set for a member that uses the classic protocol, as some do while a group migrates between protocols. */
   readonly classic: ClassicMetadata | null;
 }
 
 /** The last JoinGroup request of a member. */
 export interface ClassicMetadata {
   readonly sessionTimeoutMs: number;
-  /** The first is the one that it follows. */
+  /** The member uses the first protocol in the list. */
   readonly protocols: readonly MemberProtocol[];
 }
 
 export interface MatchedPattern {
   readonly topics: readonly string[];
-  /** When they were looked up, on the wall clock. */
+  /** When the topics were looked up, on the wall clock. */
   timestampMs: number;
-  /** The {@link ConsumerHeartbeat.topicsVersion} that they were looked up in; null when another coordinator did. */
+  /**
+   * The {@link ConsumerHeartbeat.topicsVersion} at the time of the lookup; null when another coordinator did the
+   * lookup.
+   */
   topicsVersion: number | null;
 }
 
@@ -113,7 +119,7 @@ export class ConsumerGroup implements Group {
   metadataHash: Long = 0;
   /** The epoch that the targets are for. */
   assignmentEpoch = 0;
-  /** When they were computed, on the wall clock; 0 when that does not matter. */
+  /** When the target assignments were computed, on the wall clock; 0 when the time does not matter. */
   assignmentTimestampMs = 0;
   readonly targets = new Map<string, Assignment>();
   readonly patterns = new Map<string, MatchedPattern>();

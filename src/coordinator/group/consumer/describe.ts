@@ -1,4 +1,4 @@
-/** ConsumerGroupDescribe (KIP-848): the members of consumer groups with what they have and are to have. */
+/** ConsumerGroupDescribe (KIP-848): the members of consumer groups, with their current and target assignments. */
 
 import type { Uuid } from "../../../core/ids.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";

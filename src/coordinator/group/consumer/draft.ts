@@ -120,7 +120,10 @@ export class Draft {
     this.records.push(targetsRecord(groupId, epoch, wallMs));
   }
 
-  /** The topics of a member that exist: the same set for all that subscribe to the same. Patterns are matched before. */
+  /**
+   * The existing topics that a member subscribes to; members with equal subscriptions share one set. Patterns must be
+   * matched first.
+   */
   topicIdsOf({ topicNames, pattern }: ConsumerMember): ReadonlySet<Uuid> {
     const byPattern = this.#topicIds.get(topicNames) ?? new Map<string, ReadonlySet<Uuid>>();
     this.#topicIds.set(topicNames, byPattern);
@@ -137,7 +140,10 @@ export class Draft {
     return ids;
   }
 
-  /** The assignor that most members prefer; the first of the config when none prefers any, or it no longer exists. */
+  /**
+   * The assignor that most members prefer. Falls back to the first configured assignor when no member has a preference
+   * or the preferred one no longer exists.
+   */
   #assignor(): Assignor {
     const { assignors: names } = this.#shard.config.consumer;
     return assignors.get(preferredAssignor(this.members.values()) ?? names[0]!) ?? assignors.get("uniform")!;
@@ -175,8 +181,8 @@ export function sameAssignment(one: Assignment, other: Assignment): boolean {
 }
 
 /**
- * A number that changes when a subscribed topic comes, goes, or gets more partitions: FNV-1a of 64 bits. Kafka computes
- * another one; a group that changes hands between the two is assigned once more, and nothing else.
+ * A 64-bit FNV-1a hash that changes when a subscribed topic is created, is deleted, or gets more partitions. Kafka
+ * computes a different hash; the only effect is one extra assignment when a group moves between Kafka and Sluice.
  */
 export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
   let [high, low] = [0xcbf29ce4, 0x84222325];
@@ -187,7 +193,7 @@ export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
     count++;
     for (const char of `${name} ${topic.id} ${topic.partitions.length} `) {
       low = (low ^ char.charCodeAt(0)) >>> 0;
-      // Times 0x100000001b3, in halves.
+      // Multiplies by 0x100000001b3, in two halves.
       const product = low * 0x1b3;
       high = (Math.imul(high, 0x1b3) + (low << 8) + Math.floor(product / 0x100000000)) >>> 0;
       low = product >>> 0;

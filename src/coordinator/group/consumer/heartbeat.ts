@@ -1,7 +1,7 @@
 /**
- * ConsumerGroupHeartbeat (KIP-848): with it a member joins, sends its subscription and its partitions, receives its
- * assignment, and leaves. A step turns committed state into records. The response, and the next step of the group,
- * wait until these are committed.
+ * ConsumerGroupHeartbeat (KIP-848): a member uses it to join, send its subscription and its partitions, receive its
+ * assignment, and leave. A step turns committed state into records. The response and the group's next step wait until
+ * these records are committed.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -108,7 +108,7 @@ function leave(shard: GroupShardState, event: ConsumerHeartbeat): void {
   shard.write(groupId, [currentRecord(groupId, away)], onSettled);
 }
 
-/** A replacement for a static member may commit what this one has read. */
+/** A static member's replacement may commit offsets for the records that this member has read. */
 function withoutEpochs(owned: Owned): Owned {
   return new Map(Array.from(owned, ([topicId, partitions]) => [
     topicId,

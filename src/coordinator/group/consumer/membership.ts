@@ -12,9 +12,9 @@ import type { NamedPartitions } from "./assignment/reconcile.ts";
 /** A member as it was before its heartbeat, in its group. */
 export interface Admitted extends FoundGroup {
   readonly member: ConsumerMember;
-  /** Whether the group does not have it yet, or not under this id. */
+  /** Whether the member is not yet in the group, or not under this id. */
   readonly isNew: boolean;
-  /** The static member whose place it takes. */
+  /** The static member that this member replaces. */
   readonly replaces: ConsumerMember | null;
 }
 
@@ -34,7 +34,7 @@ export function admit(shard: GroupShardState, request: ConsumerGroupHeartbeatReq
   return refusal ?? { group, member: member!, isNew: false, replaces: null, begins };
 }
 
-/** The member that joins a group, as it was before: it may be new, come again, or take the place of a static one. */
+/** The previous state of a joining member: it may be new, rejoin, or replace a static member. */
 export function findJoining(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -85,7 +85,7 @@ export function findLeaving(
   return { group, member };
 }
 
-/** A classic group becomes one of the consumer protocol with its first member that speaks it. */
+/** A classic group is converted when the first member that uses the consumer protocol joins. */
 function groupToJoin(shard: GroupShardState, groupId: string): FoundGroup | Refusal {
   if (!shard.groups.has(groupId)) return { group: new ConsumerGroup(groupId), begins: [] };
   const classic = shard.groupOf(groupId, "classic");
@@ -112,7 +112,8 @@ function checkStaying(
   if (member.memberId !== request.memberId) return fencedInstance(member, request);
   const { memberEpoch, topicPartitions } = request;
   if (memberEpoch === member.epoch) return null;
-  // The response to its last heartbeat may have been lost; then it only has partitions that it should have.
+  // The response to the member's last heartbeat may have been lost; in that case it owns only partitions that it should
+  // own.
   if (
     memberEpoch === member.previousEpoch && memberEpoch < member.epoch &&
     holdsOnly(topicPartitions, member.assigned)

@@ -3,7 +3,9 @@
 import type { ConsumerGroupHeartbeatRequest } from "../../../protocol/messages/68_consumer_group_heartbeat.ts";
 import type { GroupShardState } from "../shard_state.ts";
 
-/** After topics or permissions have changed, patterns are matched again this late: it takes a look at every topic. */
+/**
+ * The delay before patterns are matched again after topics or permissions change, because matching scans every topic.
+ */
 const MIN_REFRESH_MS = 10_000;
 
 export function patternsToMatch(

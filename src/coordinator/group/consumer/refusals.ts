@@ -10,7 +10,7 @@ export interface Refusal {
 
 export interface FoundGroup {
   readonly group: ConsumerGroup;
-  /** The records that make the group, where it is of another kind so far. */
+  /** The records that create the group, if it has been of another type until now. */
   readonly begins: readonly GroupRecord[];
 }
 

@@ -50,7 +50,7 @@ export function onMemberDeadline(shard: GroupShardState, deadline: Deadline<Grou
   const { groupId, members, overdue } = group;
   if (shard.groups.get(groupId) !== group || !members.has(memberId)) return;
   overdue.add(memberId);
-  // It is disarmed with the member, unless the log refuses that.
+  // The deadline is disarmed when the member is removed, unless the log rejects the removal.
   shard.armIn(deadline, RETRY_MS);
   if (shard.isWriting(groupId)) return;
   const gone = [...overdue].filter((id) => members.has(id));
@@ -78,7 +78,7 @@ export function awaitRejoin(shard: GroupShardState, group: ConsumerGroup, member
   if (!group.revocations.has(member.memberId)) armRevocation(shard, group, member);
 }
 
-/** Updates the deadlines of a member after a commit; `hasMoved` when its assignment was part of it. */
+/** Updates the deadlines of a member after a commit; `hasMoved` is true when the commit included its assignment. */
 export function watchMember(
   shard: GroupShardState,
   group: ConsumerGroup,

@@ -63,7 +63,10 @@ export function planStep(
   return { records, member };
 }
 
-/** The names that a member subscribes to, each once and in order; the same list when it, or another one, has it. */
+/**
+ * The topic names that a member subscribes to, sorted and without duplicates. Reuses an equal list of this or another
+ * member.
+ */
 export function subscriptionOf(
   names: readonly string[],
   { group, member }: Pick<Admitted, "group" | "member">,

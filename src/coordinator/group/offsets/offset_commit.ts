@@ -1,10 +1,11 @@
 /**
- * OffsetCommit and TxnOffsetCommit: stores positions. KIP-98, KIP-345, KIP-447. A commit by a member needs the current
- * generation and counts as a heartbeat; a commit without a member (by an administrator, or a consumer that assigns
- * itself) needs a group without members.
+ * OffsetCommit and TxnOffsetCommit: stores offsets. KIP-98, KIP-345, KIP-447. A commit by a member needs the current
+ * generation and counts as a heartbeat; a commit without a member (by an administrator, or a consumer with manual
+ * assignment) needs a group without members.
  *
- * In a transaction the positions take effect when that commits. Producers before KIP-447 name no member. One that does
- * may commit during a rebalance: the next owner of the partition waits until the transaction has ended.
+ * In a transaction the offsets take effect when the transaction commits. Producers before KIP-447 name no member. A
+ * producer that names a member may commit during a rebalance: the next owner of the partition waits until the
+ * transaction has ended.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -73,7 +74,7 @@ function validateCommit(shard: GroupShardState, commit: Commit): number {
     : errorCode;
 }
 
-/** The records of a commit, and the response that is true once they are committed. */
+/** The records of a commit, and the response to send once they are committed. */
 function readCommit(
   shard: GroupShardState,
   request: Commit["request"],

@@ -1,6 +1,6 @@
 /**
- * Removing offsets on request (OffsetDelete, KIP-496), with their group (DeleteGroups, KIP-229) and with their
- * topic. An offset that is on its way to the log is there already, as far as removing goes.
+ * Removes offsets on request (OffsetDelete, KIP-496), with their group (DeleteGroups, KIP-229) and with their topic.
+ * For removal, an offset that is in flight counts as already in the log.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -35,7 +35,7 @@ export function stepOffsetDelete(
         if (subscribed) return { partitionIndex, errorCode: ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC };
         const known = shard.offsets.get(group.groupId, name, partitionIndex) !== undefined ||
           shard.pendingOffsets.has(group.groupId, name, partitionIndex);
-        // A tombstone too many does no harm; one too few would let a commit in flight survive.
+        // An extra tombstone is harmless; a missing tombstone would let an in-flight commit survive.
         if (known || mayBeInFlight) {
           records.push(offsetTombstone(group.groupId, name, partitionIndex));
         }
@@ -78,7 +78,7 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  // The driver deletes the state of a share group first; a member has come and gone since.
+  // The driver deletes the state of a share group first; a member has joined and left since then.
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }

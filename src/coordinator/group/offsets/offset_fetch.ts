@@ -21,8 +21,8 @@ export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offset
   if (errorCode !== ErrorCode.NONE) return shard.reply(token, fetchError(group, errorCode));
   const waits = requireStable && shard.mayHaveAppends(group.groupId);
   if (!waits) return shard.reply(token, fetchOffsets(shard, event));
-  // A stable answer includes the commits that are on their way. Consumers older than 3.9 do not retry a time-out,
-  // but all of them look for the coordinator again.
+  // A stable response includes the commits that are in flight. Consumers older than 3.9 do not retry after a timeout
+  // error, but all consumers look for the coordinator again.
   shard.afterInFlight((errorCode) => {
     const isKnown = errorCode === ErrorCode.NONE;
     shard.reply(
@@ -66,7 +66,7 @@ function fetchOffsets(
   return { groupId, topics, errorCode: ErrorCode.NONE };
 }
 
-/** A topic that was deleted and created again is another one, even while its former offsets are still stored. */
+/** A topic that was deleted and created again is a different topic, even while its former offsets are still stored. */
 function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: OffsetCommitValue): boolean {
   const current = topics?.byName.get(name)?.id;
   return current === undefined || value?.topicId === ZERO_UUID || value?.topicId === current;

@@ -1,6 +1,6 @@
 /**
- * The committed offsets of all groups of a shard, whatever the type of the group. It holds only what is committed in
- * the log; what is still on its way there is in the in-flight appends.
+ * The committed offsets of all groups of a shard, of any group type. It holds only offsets that are committed in the
+ * log; the others are in the in-flight appends.
  */
 
 import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/offsets.ts";

@@ -1,6 +1,6 @@
 /**
- * Offsets that were committed in transactions which are still open (KIP-98): they take effect when the marker comes, or
- * never. Of two offsets for a partition the later one in the log counts, whichever took effect first.
+ * Offsets committed in transactions that are still open (KIP-98). They take effect when the marker arrives, or never.
+ * Of two offsets for a partition, the later one in the log wins, whichever took effect first.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -60,21 +60,21 @@ export class PendingOffsets {
     ofGroup.set(name, [...others, pending]);
   }
 
-  /** An offset has taken effect outside of a transaction: none that is before it in the log may any more. */
+  /** An offset has taken effect outside a transaction, so no earlier offset in the log may take effect any more. */
   supersede(key: OffsetCommitKey, before = Infinity): void {
     for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {
       if (pending.order < before) pending.value = null;
     }
   }
 
-  /** The offset was removed, and what transactions have for it goes as well. */
+  /** The offset was removed, so the pending transactional offsets for its partition are removed too. */
   remove(key: OffsetCommitKey): void {
     for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {
       this.#drop(pending);
     }
   }
 
-  /** Ends a transaction; returns all that it had. Those with a value take effect if it was committed. */
+  /** Ends a transaction and returns all its offsets. If it was committed, the offsets with a value take effect. */
   end(producerId: Long, committed: boolean): readonly PendingOffset[] {
     const ended = [...this.#byProducer.get(producerId)?.values() ?? []];
     for (const pending of ended) {

@@ -1,7 +1,7 @@
 /**
- * Expiry of offsets (`offsets.retention.minutes`, KIP-211): of a group without members, counted from when the last
- * one left; of a simple group, from each commit; of a stable consumer group, from each commit to a topic that nobody
- * in it subscribes to any more. A group without members and offsets goes with its last offset.
+ * Expires offsets (`offsets.retention.minutes`, KIP-211). In a group without members, retention counts from when the
+ * last member left. In a simple group, it counts from each commit. In a stable consumer group, it counts from each
+ * commit to a topic that no member subscribes to any more. A group without members is deleted with its last offset.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";

@@ -62,7 +62,7 @@ function spread(
       partitions.flatMap((partition) => byTopic.get(topicId)?.get(partition) ?? [])
     ),
   }));
-  // The members that had most get the larger shares.
+  // The members that had the most partitions get the larger shares.
   const shares = owned.sort((one, other) => other.had.length - one.had.length).map(
     ({ member, had }, index) => {
       const quota = Math.floor(total / members.length) + (index < total % members.length ? 1 : 0);

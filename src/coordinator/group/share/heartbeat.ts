@@ -1,6 +1,6 @@
 /**
- * ShareGroupHeartbeat (KIP-932): with it a member joins, sends its subscription, receives its assignment, and leaves. A
- * step turns committed state into records. The response, and the next step of the group, wait until these are
+ * ShareGroupHeartbeat (KIP-932): a member uses it to join, send its subscription, receive its assignment, and leave. A
+ * step turns committed state into records. The response and the group's next step wait until these records are
  * committed. The errors have Kafka's messages.
  */
 
@@ -56,7 +56,7 @@ function admit(
     return refuse(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
   }
   const { epoch, previousEpoch } = member;
-  // With the previous epoch, the response to its last heartbeat was lost.
+  // If the member sends the previous epoch, the response to its last heartbeat was lost.
   if (memberEpoch <= 0 || memberEpoch === epoch || memberEpoch === previousEpoch) return member;
   const [compared, more] = memberEpoch > epoch
     ? ["greater", ""]
@@ -127,7 +127,7 @@ function updatedFrom(
   return keys.every((key) => fields[key] === member[key]) ? member : { ...member, ...fields };
 }
 
-/** Raises the epoch, assigns and initializes partitions, as far as these are due; adds the records for it. */
+/** Bumps the epoch, assigns partitions and initializes partitions, each only if due, and adds the records. */
 function planGroup(
   shard: GroupShardState,
   group: ShareGroup,
@@ -213,7 +213,7 @@ function remove(shard: GroupShardState, group: ShareGroup, memberId: string, onS
   shard.write(groupId, records, onSettled);
 }
 
-/** Starts the session of a member that the log has, or ends that of one that has gone. */
+/** Starts the session of a member that is in the log, or ends the session of a removed member. */
 export function watchShareMember(shard: GroupShardState, group: ShareGroup, memberId: string): void {
   let session = group.sessions.get(memberId);
   if (!group.members.has(memberId)) {
@@ -226,7 +226,7 @@ export function watchShareMember(shard: GroupShardState, group: ShareGroup, memb
 }
 
 export function onShareSessionDeadline(shard: GroupShardState, group: ShareGroup, memberId: string): void {
-  // It is disarmed with the member, unless the log refuses that.
+  // The deadline is disarmed when the member is removed, unless the log rejects the removal.
   shard.armIn(group.sessions.get(memberId)!, RETRY_MS);
   if (!shard.isWriting(group.groupId) && shard.topics !== null) remove(shard, group, memberId, () => {});
 }

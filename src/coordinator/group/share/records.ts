@@ -51,7 +51,7 @@ export function isShareRecord(record: GroupRecord): record is ShareGroupRecord {
   return record.type in shareRecordTypes;
 }
 
-/** An assignment as records and responses have it. */
+/** An assignment in the format of records and responses. */
 export function listOf(assignment: Assignment): { topicId: Uuid; partitions: number[] }[] {
   return Array.from(assignment, ([topicId, partitions]) => ({ topicId, partitions: [...partitions] }));
 }

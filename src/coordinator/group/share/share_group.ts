@@ -1,7 +1,7 @@
 /**
  * A share group (KIP-932): its members, their assignments, and the partitions for which the share coordinator has a
- * state. Several members may have the same partition, so none waits for another to give one up. All of this state is
- * made by records of `__consumer_offsets`, once they are committed.
+ * state. Several members may share a partition, so no member waits for another to give one up. All of this state is
+ * built from committed records of `__consumer_offsets`.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -50,7 +50,7 @@ export class ShareGroup implements Group {
   metadataHash: Long = 0;
   /** The epoch that the targets are for. */
   assignmentEpoch = 1;
-  /** When they were computed, on the wall clock; 0 when that does not matter. */
+  /** When the target assignments were computed, on the wall clock; 0 when the time does not matter. */
   assignmentTimestampMs = 0;
   readonly members = new Map<string, ShareMember>();
   readonly targets = new Map<string, Assignment>();
@@ -58,7 +58,7 @@ export class ShareGroup implements Group {
   partitions: StatePartitions | null = null;
   /** The topics for which a heartbeat last found nothing to do for the group; null after any change. */
   settledTopics: TopicsImage | null = null;
-  /** The topics whose state the driver is changing, and until when that may take, on the monotonic clock. */
+  /** The topics whose state the driver is changing, each with a deadline on the monotonic clock. */
   readonly busyUntilMs = new Map<Uuid, number>();
   /** The session timeouts of members. */
   readonly sessions = new Map<string, Deadline<GroupTimer>>();
@@ -71,7 +71,7 @@ export class ShareGroup implements Group {
     return this.members.size === 0 ? "Empty" : "Stable";
   }
 
-  /** The topics that have a state in the share coordinator, or may have one. That of deleted topics is gone. */
+  /** The topics that have or may have a state in the share coordinator. The state of deleted topics is gone. */
   stateTopics(topics: TopicsImage | null): Uuid[] {
     if (this.partitions === null) return [];
     const { initializing, initialized, deleting } = this.partitions;

@@ -19,7 +19,7 @@ const NO_STATE: StatePartitions = {
   deleting: new Set(),
 };
 
-/** The share group with this id. One that is created here exists when its first record is committed. */
+/** The share group with this id. A group created here exists only once its first record is committed. */
 export function findShareGroup(
   shard: GroupShardState,
   groupId: string,
@@ -119,7 +119,7 @@ function plan(
   return { records, busy };
 }
 
-/** The partitions of these topics that are not initialized. Those added to a known topic start at its first record. */
+/** The uninitialized partitions of these topics. Partitions added to a known topic start at their first record. */
 export function missingPartitions(
   { partitions }: ShareGroup,
   names: Iterable<string>,
@@ -155,8 +155,8 @@ function startDeleting(group: ShareGroup, partitions: readonly StatePartition[],
 }
 
 /**
- * The lists after the share coordinator has answered. A topic with a failed partition stays listed as a whole, so that
- * the next attempt does not take that partition for an added one.
+ * The lists after the share coordinator has responded. A topic with a failed partition stays listed as a whole, so that
+ * the next attempt does not mistake that partition for a newly added one.
  */
 function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
   const { initializing, initialized, deleting } = before;

@@ -19,9 +19,9 @@ export interface StartingPartition extends StatePartition {
 }
 
 /**
- * The share coordinator has the state of a group's partitions, and the group lists them. So a change has three steps:
- * the group records it, the driver asks the share coordinator, and then reports the result with "initialized" or
- * "deleted".
+ * The share coordinator stores the state of a group's partitions, and the group lists these partitions. So a change has
+ * three steps: the group records it, the driver sends a request to the share coordinator, and the driver reports the
+ * result with "initialized" or "deleted".
  */
 export type StateChange =
   /** Changes nothing, and returns the initialized partitions. */
@@ -35,7 +35,7 @@ export type StateChange =
     readonly failed: readonly StatePartition[];
   };
 
-/** The partitions for which the driver must ask the share coordinator. */
+/** The partitions for which the driver must send a request to the share coordinator. */
 export interface StateWork {
   readonly stateEpoch: number;
   readonly partitions: readonly StartingPartition[];

@@ -18,7 +18,7 @@ export function path(...segments: readonly (string | number)[]): string {
   return segments.map((segment) => `/${encodeURIComponent(segment)}`).join("");
 }
 
-/** An address of this node as the page reaches it: a proxy may have put a prefix before all of them. */
+/** A URL of this node as the page reaches it: a proxy may have added a prefix to all paths. */
 export function here(address: string): string {
   return `.${address}`;
 }

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The dashboard: which screen is shown, and where the program begins. */
+/** The dashboard's entry point, which selects the screen to show. */
 
 import { render } from "preact";
 import { Frame } from "./frame.tsx";

@@ -60,15 +60,16 @@ export function duration(ms: number | null | undefined): string {
   return "1 min";
 }
 
-/** How many digits a time has behind its milliseconds: some producers send microseconds or nanoseconds instead. */
+/** The number of digits in a timestamp beyond milliseconds: some producers send microseconds or nanoseconds instead. */
 function digitsBehindMs(value: number | bigint): number {
   if (value >= 1e18) return 6;
   return value >= 1e15 && value < 1e16 ? 3 : 0;
 }
 
 /**
- * A record's time, `2026-11-20 14:03:07.123`, in the reader's time zone. With more digits where it is plainly in
- * microseconds or nanoseconds, which would be tens of thousands of years ahead; the number itself where it is no time.
+ * A record's time, `2026-11-20 14:03:07.123`, in the user's time zone. Shows more digits if the value is clearly in
+ * microseconds or nanoseconds (as milliseconds it would be tens of thousands of years ahead). Shows the plain number if
+ * it is not a time.
  */
 export function timestamp(value: number | bigint | null | undefined): string {
   if (value === null || value === undefined || value < 0) return UNKNOWN;

@@ -67,7 +67,7 @@ function Navigation() {
   );
 }
 
-/** One word for how the cluster is. */
+/** The cluster's health in one word. */
 function Verdict() {
   if (connection.value === "lost") return <Chip tone="warn">No connection</Chip>;
   if (connection.value === "connecting") return <Chip>Connecting</Chip>;

@@ -1,4 +1,6 @@
-/** The libraries of the page. They are bundled apart, so that their minified text changes only with their versions. */
+/**
+ * The libraries of the page. They are bundled separately, so that their minified text changes only with their versions.
+ */
 
 export * from "@preact/signals";
 export { diffLines } from "diff";

@@ -9,12 +9,14 @@ import type { GroupPicture, Layout, Past, Pulse } from "../picture.ts";
 import { Speed } from "./speed.ts";
 
 const KEPT_S = 3_600;
-/** Samples that are older are kept at this distance only, in seconds. */
+/** Samples older than this, in seconds, are kept only at a coarser interval. */
 const FINE_AGE_S = 300;
 const COARSE_INTERVAL_S = 10;
-/** Samples that are kept, whatever times they have. */
+/** The maximum number of samples, regardless of their times. */
 const CAPACITY = 1_000;
-/** How many samples a rate is averaged over: those at the groups come half as often, and consumers commit in steps. */
+/**
+ * The number of samples that a rate is averaged over. Groups are sampled half as often, and consumers commit in steps.
+ */
 const SMOOTHING = { ends: 3, groups: 5 };
 
 export type Sample = number | null;
@@ -23,7 +25,7 @@ export interface HistoryOptions {
   /** Pulses further apart than this are drawn as a gap, in milliseconds. */
   readonly gapMs: number;
   readonly smoothing?: typeof SMOOTHING;
-  /** Series beyond this many are left out; those of single partitions get half of the places at most. */
+  /** The maximum number of series; the series of single partitions may use at most half of it. */
   readonly maxSeries?: number;
 }
 
@@ -74,7 +76,7 @@ export class History {
     if (ends.size > 0 && this.#read.rates.size === 0) this.#keep("out", sample);
     const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
     for (const [name, rate] of moving) sample.set(name, rate);
-    // End offsets later show how old a position is.
+    // The end offsets are used later to find the age of a position.
     for (const [place, end] of ends) sample.set(`end:${place}`, end);
     this.#push(seconds, sample);
   }
@@ -113,7 +115,9 @@ export class History {
     return Math.max(this.#gapMs, Math.min(usualMs, COARSE_INTERVAL_S * 1_500));
   }
 
-  /** How long ago the partition ended at `offset`, in milliseconds; null when that is longer than the page knows. */
+  /**
+   * How long ago the partition's end offset was `offset`, in milliseconds; null when that is before the page's history.
+   */
   ageOf(topic: string, partition: number, offset: number): number | null {
     const ends = this.series(`end:${topic}/${partition}`);
     const now = this.times.at(-1) ?? 0;
@@ -147,7 +151,9 @@ export class History {
     }
   }
 
-  /** Drops the sample that has just become old when the one before it is near; one that marks a gap stays. */
+  /**
+   * Drops the sample that has just become old if it is close to the previous sample. A sample that marks a gap stays.
+   */
   #thin(oldSeconds: number): void {
     const old = this.times.findLastIndex((time) => time <= oldSeconds);
     if (old < 1 || this.times[old]! - this.times[old - 1]! > COARSE_INTERVAL_S - 0.5) return;
@@ -179,7 +185,7 @@ function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> 
   return ends;
 }
 
-/** Where groups are, by `topic/partition/group`. */
+/** The positions of groups, by `topic/partition/group`. */
 function readsOf(groups: readonly GroupPicture[]): Map<string, number> {
   return new Map(
     groups.flatMap(({ groupId, committed }) =>

@@ -1,6 +1,6 @@
 /**
  * Records the last hour of the cluster for pages that are opened later, whether or not a page is open. The total cost
- * does not grow with the number of nodes, because each samples less often then.
+ * does not grow with the number of nodes, because with more nodes each one samples less often.
  */
 
 import { messageOf } from "../../../core/errors.ts";

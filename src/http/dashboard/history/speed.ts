@@ -1,4 +1,4 @@
-/** How fast positions move, from where they were at some moments. */
+/** Computes how fast positions move, from samples of their values. */
 
 interface Interval {
   readonly seconds: number;
@@ -43,7 +43,7 @@ export class Speed {
     this.#rates = new Map([...moved.keys()].map((name) => [name, this.#average(name)]));
   }
 
-  /** Forgets everything, after a time that nothing is known of. */
+  /** Clears all state, after a period without data. */
   reset(): void {
     this.#last = null;
     this.#recent = [];

@@ -21,7 +21,7 @@ const MAX_PARTITIONS = { node: 5_000, remote: 50_000 };
 
 const isInternal = (name: string) => name.startsWith("__");
 
-/** The layout by a node's own metadata, which it has even when no broker responds. */
+/** The layout from a node's own metadata, which is available even when no broker responds. */
 export function layoutOfImage(image: MetadataImage, { node, config }: HttpContext): Omit<Layout, "version"> {
   const byDefault = brokerConfigs(image).get("min.insync.replicas") ?? config.get("min.insync.replicas");
   const topics = limited([...image.topics.byName.values()], MAX_PARTITIONS.node, ({ name, partitions }) => ({

@@ -67,7 +67,10 @@ export interface Match {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** The route for a request; the methods that its path has, where it has not this one; null for an unknown path. */
+/**
+ * The route for a request. Returns the path's supported methods if this method is unsupported, and null for an unknown
+ * path.
+ */
 export function findRoute(method: string, path: string): Match | readonly string[] | null {
   const parts = path.replace(/(?<=.)\/$/, "").split("/").map(decodeURIComponent);
   const found = routes.filter((one) => fits(one.parts, parts));

@@ -21,8 +21,8 @@ import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "../sche
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
 /**
- * The versions that have an id in the context of a subject, which is one of them. A subject without a context is looked
- * for in all of them.
+ * The versions with this id in the subject's context, provided that one of them belongs to the subject. A subject
+ * without a context is searched in all contexts.
  */
 function versionsWith(state: RegistryState, id: number, subject: string): readonly StoredSchema[] {
   const { context, name } = parseSubject(subject);
@@ -34,7 +34,7 @@ function versionsWith(state: RegistryState, id: number, subject: string): readon
   return [];
 }
 
-/** The versions that have the id of the path and that the sender may see. Throws `RegistryError` without any. */
+/** The versions that have the id in the path and that the sender may see. Throws `RegistryError` if there are none. */
 async function byId(
   request: RegistryRequest,
   { isFixed }: { readonly isFixed: boolean },
@@ -50,7 +50,7 @@ async function byId(
   const { state } = await request.registry.newest();
   const found = seenIn(state);
   if (found.length > 0) return found;
-  // Some clients name a subject that is only like the one that they mean.
+  // Some clients name a subject that is only similar to the intended one.
   const others = contextOf(subject) === DEFAULT_CONTEXT ? seen(state.byId(id)) : [];
   if (others.length === 0) throw refusals.noSchema(id);
   return others;

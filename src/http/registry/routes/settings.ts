@@ -1,4 +1,4 @@
-/** Compatibility levels, modes, and the question whether a schema would fit. */
+/** Compatibility levels, modes, and compatibility tests for schemas. */
 
 import { incompatibilities } from "../../../registry/changes/compatibility.ts";
 import { INVALID_SCHEMA, refusals, RegistryError } from "../../../registry/errors.ts";
@@ -49,7 +49,9 @@ export async function putConfig(request: RegistryRequest): Promise<object> {
   return { compatibility: changes.compatibilityLevel ?? compatibilityLevel, ...others };
 }
 
-/** The settings that a body names, also those that it takes back with null. The level is `compatibility` there. */
+/**
+ * The settings in a body, including those that it resets with null. In the body the level is called `compatibility`.
+ */
 function changesIn(request: RegistryRequest): ConfigChanges {
   const body = fieldsIn(request);
   const settings: ConfigChanges = {

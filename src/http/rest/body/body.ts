@@ -1,4 +1,4 @@
-/** Reads the bodies of requests: no more than is allowed, no longer than it should take. */
+/** Reads request bodies, with limits on size and time. */
 
 import { messageOf } from "../../../core/errors.ts";
 import { textOfFile } from "../../../core/text/text_file.ts";
@@ -12,15 +12,15 @@ import { Problem } from "../problem.ts";
 
 /** How long a sender may take for a body, in milliseconds. */
 const SLOWEST_MS = 10_000;
-/** From when on a sender has to go when others need its place, in milliseconds. */
+/** After this many milliseconds a sender is evicted when other requests need its slot. */
 const SLOW_MS = 1_000;
-/** How often it is looked for senders that take longer, in milliseconds. */
+/** The interval of the check for slow senders, in milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
 
 /** Texts up to this length are parsed at once, as most bodies are: about a millisecond's work. */
 const SHORT_LENGTH = 65_536;
 
-/** The media type of a request without its parameters, in small letters. */
+/** The media type of a request without its parameters, in lower case. */
 export function contentTypeOf(request: Request): string {
   const type = request.headers.get("content-type");
   if (type === null) return "";
@@ -41,7 +41,7 @@ interface Waiting {
 }
 
 /**
- * Reads bodies as text. One timer looks after all senders that are slow, because a timer for each would cost more than
+ * Reads bodies as text. One timer watches all slow senders, because a timer per sender would cost more than reading
  * most bodies.
  */
 export class BodyReader {
@@ -55,8 +55,8 @@ export class BodyReader {
   }
 
   /**
-   * The body of a request. Throws a {@link Problem}: 413 when it is too large, 415 for an encoding or a charset that is
-   * not known, 400 when it breaks off or is late, 503 when others take the memory or the places.
+   * The body of a request. Throws a {@link Problem}: 413 when it is too large, 415 for an unknown encoding or charset,
+   * 400 when it is truncated or times out, 503 when other requests use up the memory or the slots.
    */
   async read(request: Request, maxBytes: number): Promise<string> {
     const encodings = encodingsOf(request);
@@ -210,7 +210,7 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** The same for a text that may be large: other requests are served while it is parsed. */
+/** Like `parseJson`, for a text that may be large: other requests are served while it is parsed. */
 export async function parseLargeJson(text: string, loop: Loop): Promise<unknown> {
   if (text.length <= SHORT_LENGTH) return parseJson(text);
   try {

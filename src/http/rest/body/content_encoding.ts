@@ -1,4 +1,4 @@
-/** Bodies that come compressed (RFC 9110, 8.4): others have their turns while a large one is unpacked. */
+/** Compressed bodies (RFC 9110, 8.4). Other requests are served while a large body is decompressed. */
 
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
@@ -20,11 +20,14 @@ const MAX_ENCODINGS = 2;
 
 interface Bounds {
   readonly loop: Loop;
-  /** The most bytes that a body may hold unpacked. */
+  /** The maximum size of a decompressed body, in bytes. */
   readonly maxBytes: number;
 }
 
-/** The encodings of a request's body in the order in which they were applied. Throws a {@link Problem} for others. */
+/**
+ * The encodings of a request's body, in the order in which they were applied. Throws a {@link Problem} for unsupported
+ * encodings.
+ */
 export function encodingsOf({ headers }: Request): string[] {
   const header = headers.get("content-encoding");
   if (header === null) return [];

@@ -1,4 +1,4 @@
-/** The routes that even out a cluster: what would be moved, and moving it. */
+/** The routes that balance a cluster: preview the moves, and start them. */
 
 import { moveOf, plannedMove } from "../../../admin/brokers.ts";
 import { runSteps } from "../../../core/work/runner.ts";

@@ -1,4 +1,4 @@
-/** The places in groups of members that call themselves by a name of their own. */
+/** The group registrations of members that choose their own name. */
 
 /** A member's registration in its group. */
 export interface Seat {
@@ -6,7 +6,7 @@ export interface Seat {
   readonly generationId: number;
 }
 
-/** The members that are remembered; the one that registered first is forgotten first. */
+/** The maximum number of remembered members; the oldest registration is evicted first. */
 const MAX_SEATS = 10_000;
 
 export class Seats {

@@ -1,4 +1,4 @@
-/** `GET /topics/{topic}/partitions/{partition}/consume`: some records of one partition, waiting for them if wished. */
+/** `GET /topics/{topic}/partitions/{partition}/consume`: some records of one partition, optionally waiting for them. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { fetchOnce } from "../../../client/consumer/fetch_once.ts";
@@ -20,7 +20,7 @@ import { valueFormats } from "./write/json_values.ts";
 import { type RecordJson, storedRecord } from "./record_json.ts";
 import type { RecordView } from "./record_view.ts";
 
-/** The most bytes of records in one answer. */
+/** The maximum bytes of records in one response. */
 const MAX_ANSWER_BYTES = 4_194_304;
 
 const valueFormat = withDefault(
@@ -109,7 +109,7 @@ export const consumeRoute = route({
   },
 });
 
-/** Where reading begins. Throws `BrokerError` for an offset that is not there. */
+/** The offset where reading begins. Throws `BrokerError` for an offset that does not exist. */
 export async function startingPoint(
   cluster: Cluster,
   place: TopicPartition,
@@ -137,7 +137,7 @@ async function take(
   let bytes = 0;
   const isFull = () => taken.records.length >= wish.limit || bytes >= MAX_ANSWER_BYTES || wish.view.isFull;
   while (taken.nextOffset < endOffset && !isFull()) {
-    // The broker may be this node: everything since the request came would be one turn.
+    // The broker may be this node: without a yield, all work since the request arrived would be one turn.
     await rest.http.timers.yield();
     const { sizeBytes, isEmpty } = await takeOnce(rest.reading, place, taken, { ...wish, maxWaitMs: 0 });
     if (isEmpty) break;

@@ -16,7 +16,7 @@ import { type Destination, schemaChoice, type Write, writerFor } from "./write/s
 /** The name of this work in metrics. */
 const WORK = "reading records";
 
-/** A record that knows when it was made. */
+/** A record with its creation time. */
 export type SentRecord = ProducerRecord & { readonly timestamp: Long };
 
 /** Many records to produce. */
@@ -32,7 +32,7 @@ export const newRecords = named(
 /** Records without a schema are written unchanged. */
 const AS_SENT: Write = (record) => record;
 
-/** The records of a body in JSON: one record, which comes alone, or an object with `records`. */
+/** The records of a JSON body: a single bare record, or an object with `records`. */
 export function recordsOf(
   body: unknown,
   to: Destination,
@@ -58,7 +58,7 @@ export function recordsOf(
   return writerFor(given, to)?.then(make) ?? make(AS_SENT);
 }
 
-/** Records of HTTP come from this node, while programs run with the permissions of their sender. */
+/** Records sent over HTTP are written by this node, but programs run with the permissions of their sender. */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;
   throw new Problem(403, `topic "${topic}" cannot be written over HTTP; use "sluice stream deploy"`);
@@ -77,7 +77,7 @@ function sent(write: Write, given: NewRecord, nowMs: number, index: number): Sen
   }
 }
 
-/** The records of a text with one a line (NDJSON). */
+/** The records of a text with one record per line (NDJSON). */
 export async function recordsOfLines(text: string, to: Destination): Promise<SentRecord[]> {
   refusePrograms(to);
   const { http } = to.rest;

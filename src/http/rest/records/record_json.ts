@@ -31,7 +31,7 @@ const base64 = (what: string) =>
 const bytesNote =
   "A string stands for its UTF-8 bytes, null for none, any other JSON value for its JSON text.";
 
-/** Fields with which a record comes that was read. They let it be sent again as it is. */
+/** Fields of a record that was read. Accepting them lets the record be sent again unchanged. */
 const READ_ONLY = "Part of records that were read; not used.";
 
 const MAX_HEADERS = 1_000;
@@ -76,7 +76,7 @@ export const newRecord = named(
 );
 export type NewRecord = Infer<typeof newRecord>;
 
-/** The same, where a schema may have made bytes of the key and the value. */
+/** A new record whose key and value a schema may already have encoded to bytes. */
 export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
   readonly key?: Json | Uint8Array | undefined;
   readonly value?: Json | Uint8Array | undefined;
@@ -84,7 +84,7 @@ export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
 
 const NO_HEADERS: NonNullable<ProducerRecord["headers"]> = [];
 
-/** A record ready to send. Throws `InvalidValue` where its fields do not go together. */
+/** A record ready to send. Throws `InvalidValue` when its fields conflict. */
 export function recordOf(given: ReadyRecord, nowMs: number): ProducerRecord & { readonly timestamp: Long } {
   const { partition, headers } = given;
   return {

@@ -26,9 +26,11 @@ import { type RecordJson, recordJson } from "./record_json.ts";
 
 /** How long records wait for their schemas, in milliseconds. */
 const TIMEOUT_MS = 2_000;
-/** The most characters of decoded records in one answer, because a few bytes can stand for very many. */
+/**
+ * The maximum characters of decoded records in one response, because a few bytes can decode to very many characters.
+ */
 const MAX_DECODED_LENGTH = 4_194_304;
-/** The same for the bytes of keys and values, which compression may have made small. */
+/** The maximum bytes of keys and values in one response; compression may have made them small in the log. */
 const MAX_STORED_BYTES = 16_777_216;
 /** The largest JSON of one key or value. */
 const MAX_JSON_BYTES = 16_777_216;
@@ -73,12 +75,12 @@ export class RecordView {
     this.#options = options;
   }
 
-  /** Whether the decoded records have reached the limit, so that the rest has to wait for the next answer. */
+  /** Whether the decoded records have reached the limit, so that the rest must wait for the next response. */
   get isFull(): boolean {
     return this.#decodedLength >= MAX_DECODED_LENGTH || this.#storedBytes >= MAX_STORED_BYTES;
   }
 
-  /** Starts another answer. */
+  /** Starts another response. */
   restart(): void {
     this.#decodedLength = this.#storedBytes = 0;
   }

@@ -92,7 +92,7 @@ interface StartQuery {
   readonly isolation: Isolation;
 }
 
-/** Where each partition begins. Throws `BrokerError` for topics, partitions and offsets that are not there. */
+/** The start offset for each partition. Throws `BrokerError` for unknown topics, partitions and offsets. */
 async function startOffsets(
   cluster: Cluster,
   topic: string,
@@ -152,7 +152,7 @@ export class RecordStream {
   #heartbeat: Timer | null = null;
   #controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>> | null = null;
   #ended = false;
-  /** Records of which some did not fit the last events. */
+  /** Fetched records, some of which did not fit into the last events. */
   #unsent: FetchedRecords | null = null;
   /** The events that are being sent. Nothing may come between their chunks. */
   #chunks: Generator<Uint8Array<ArrayBuffer>, void> | null = null;
@@ -193,7 +193,7 @@ export class RecordStream {
         const chunk = this.#chunks?.next().value;
         if (chunk !== undefined) {
           controller.enqueue(chunk);
-          // A reader that is fast would otherwise have the thread to itself during a large record.
+          // A fast reader would otherwise monopolize the thread during a large record.
           return chunk.length < CHUNK_BYTES ? undefined : await this.#rest.http.timers.yield();
         }
         this.#chunks = null;
@@ -245,7 +245,7 @@ export class RecordStream {
     });
   }
 
-  /** Follows partitions that the topic has got meanwhile, from their beginning. */
+  /** Follows the partitions that were added to the topic meanwhile, from their beginning. */
   async #addPartitions(): Promise<void> {
     const { topic, offsets } = this.#options;
     try {

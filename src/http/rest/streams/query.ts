@@ -31,7 +31,7 @@ const time = (description: string) =>
 export const queryStoreRoute = route({
   method: "GET",
   path: "/streams/{application}/stores/{store}",
-  // The handler demands them for the application's topic.
+  // The handler checks the rights on the application's topic.
   needs: [],
   operationId: "queryStore",
   tag: "Streams",

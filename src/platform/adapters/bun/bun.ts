@@ -1,4 +1,4 @@
-/** The platform of Bun, which the executable has too. */
+/** The platform of Bun, which the executable also uses. */
 
 import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
@@ -15,7 +15,7 @@ import { systemRandom } from "../system_random.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
 import { systemTls } from "../network/system_tls.ts";
 
-/** The machine as Bun gives it. */
+/** The platform implementation for Bun. */
 export function bunPlatform(): Platform {
   const { Bun: bun } = globalThis as unknown as { Bun: BunSockets };
   const network = bunNetwork(bun);

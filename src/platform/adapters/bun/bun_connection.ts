@@ -9,7 +9,7 @@ import { closedError, networkError, plainHost, systemError } from "../network/ne
 /** The connection stops reading from its socket while more bytes than this are unread. */
 const UNREAD_BYTES = 524288;
 
-/** What a socket carries: its connection once it is open. */
+/** The data attached to a socket: its connection, once it is open. */
 export interface SocketData {
   connection: BunConnection | null;
 }
@@ -163,7 +163,7 @@ export class BunConnection implements Connection {
     }
   }
 
-  /** Resolves when there is room again for a write that found too little, or the socket is gone. */
+  /** After a partial write, resolves when the socket has space again or is closed. */
   protected drained(): Promise<void> {
     return new Promise((resolve) => this.#wakeWriter = resolve);
   }

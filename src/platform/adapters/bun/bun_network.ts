@@ -21,7 +21,7 @@ import { upgrade } from "./bun_tls_connection.ts";
 import { connectTimeoutError, networkError, systemError } from "../network/network_errors.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
 
-/** What a socket in plain text carries: its connection once it is open, and what to call then. */
+/** The data attached to a plaintext socket: its connection once it is open, and the callback for that moment. */
 interface TcpData extends SocketData {
   readonly onOpen: (connection: BunTcpConnection) => void;
 }
@@ -93,7 +93,7 @@ export function bunNetwork(bun: BunSockets): Network {
           : bun.listen({ ...place, data: null, socket: secureAccepts(tls, queue) });
         return new BunListener(listener, queue);
       } catch (error) {
-        // Only a name that does not resolve comes without a code.
+        // The only error without a code is a failed name resolution.
         const unresolved = (error as { code?: unknown }).code === undefined && isIP(hostname) === 0;
         throw networkError(
           "listen on",

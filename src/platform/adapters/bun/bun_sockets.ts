@@ -10,7 +10,7 @@ export interface BunSocket<Data> {
   readonly localPort: number | undefined;
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
-  /** Returns how many bytes the system took, fewer than asked when its buffer is full, -1 once closed. */
+  /** Returns how many bytes the system accepted: fewer than requested when its buffer is full, -1 once closed. */
   write(bytes: Uint8Array, from?: number, length?: number): number;
   /** Ends the writing direction. */
   shutdown(): void;
@@ -26,7 +26,7 @@ export interface BunSocket<Data> {
 
 /** A socket with TLS. */
 export interface BunTlsSocket<Data> extends BunSocket<Data> {
-  /** Undefined, or an object without `raw`, when the other side showed none. */
+  /** Undefined, or an object without `raw`, when the peer presented no certificate. */
   getPeerCertificate(): { readonly raw?: Uint8Array } | undefined;
   getTLSVersion(): string;
   getCipher(): { readonly name: string } | undefined;
@@ -47,16 +47,16 @@ export interface BunTlsOptions<Data> {
 }
 
 export interface BunTlsHandler<Data> extends BunSocketHandler<Data> {
-  /** `isDone` is also true when the other side's certificate is not trusted, which `error` then says. */
+  /** `isDone` is also true when the peer's certificate is not trusted; `error` then reports that. */
   handshake(socket: BunTlsSocket<Data>, isDone: boolean, error: Error | null): void;
 }
 
-/** What happens to a socket. */
+/** The event callbacks of a socket. */
 export interface BunSocketHandler<Data> {
-  /** What `data` is given; Bun's own default is Node's Buffer, whose views are slower to make. */
+  /** The type of the bytes passed to `data`. Bun's default is Node's Buffer, whose views are slower to create. */
   readonly binaryType: "uint8array";
   open(socket: BunSocket<Data>): void;
-  /** The bytes are the handler's to keep. Absent on a socket that only carries TLS. */
+  /** The handler may keep the bytes. Absent on a socket that only carries TLS. */
   data?(socket: BunSocket<Data>, bytes: Uint8Array<ArrayBuffer>): void;
   /** There is room to write again. */
   drain(socket: BunSocket<Data>): void;
@@ -67,7 +67,7 @@ export interface BunSocketHandler<Data> {
   connectError?(socket: BunSocket<Data>, error: Error): void;
 }
 
-/** Where to listen or connect, and what to do then. */
+/** The address to listen on or connect to, and the callbacks. */
 export interface BunSocketOptions<Data> {
   readonly hostname: string;
   readonly port: number;
@@ -82,7 +82,7 @@ export interface BunTcpListener {
   stop(closeConnections?: boolean): void;
 }
 
-/** The global `Bun`, as far as sockets go. */
+/** The socket functions of the global `Bun`. */
 export interface BunSockets {
   listen<Data>(options: BunSocketOptions<Data>): BunTcpListener;
   connect<Data>(options: BunSocketOptions<Data>): Promise<BunSocket<Data>>;

@@ -19,7 +19,7 @@ const PAGE_BYTES = 4096;
 export class BunTcpConnection extends BunConnection {
   /** Whether the peer is on this machine. */
   #isLocal = false;
-  /** Whether the system may pace what the peer is sent although it need not. */
+  /** Whether the system may be pacing the data to this peer unnecessarily. */
   #isPaced = false;
 
   /**
@@ -69,8 +69,8 @@ export class BunTcpConnection extends BunConnection {
   }
 
   /**
-   * Sends as much of a file as the socket accepts, from `done` bytes into the range on, and waits when it is full.
-   * Returns the number of bytes. Only a failed write of Bun itself makes it report when there is space again.
+   * Sends as much of a file as the socket accepts, starting `done` bytes into the range, and waits when the socket is
+   * full. Returns the number of bytes. Bun reports free space only after one of its own writes has failed.
    */
   async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
     if (!range.isIntact()) throw this.#changed();
@@ -105,10 +105,10 @@ function readPart(
 }
 
 /**
- * What goes before a file, and as many of its first bytes as there are up to the next page; null when they cannot be
- * read. Linux sends at most 16 pages at once from a file. That is a whole segment between processes of one machine when
- * the first page is whole; a smaller one leaves a reader that has room for two, as Kafka's consumers have, waiting for
- * 40 ms: the next does not fit, and the system puts off saying that the first was read.
+ * The bytes before a file, plus the file's first bytes up to the next page boundary; null when they cannot be read.
+ * Linux sends at most 16 pages of a file at once. Between processes of one machine that is a full segment, if the first
+ * page is complete. A smaller segment stalls a reader with room for two, such as Kafka's consumers, for 40 ms: the next
+ * segment does not fit, and the system delays reporting that the first was read.
  */
 function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {
   const missing = Math.min((PAGE_BYTES - range.position % PAGE_BYTES) % PAGE_BYTES, range.byteLength);

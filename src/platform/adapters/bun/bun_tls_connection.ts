@@ -14,7 +14,7 @@ class BunTlsConnection extends BunConnection {
   constructor(socket: BunSocket<SocketData>) {
     super(socket);
     this.settle();
-    // Optional to await: reads fail as well.
+    // Awaiting this promise is optional: reads fail as well.
     this.secured.catch(() => {});
   }
 

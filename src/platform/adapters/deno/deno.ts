@@ -22,7 +22,7 @@ const turnQueue = new TurnQueue({
   nowMs: () => performance.now(),
 });
 
-/** The machine as Deno gives it. */
+/** The platform implementation for Deno. */
 export function denoPlatform(): Platform {
   return {
     clock: systemClock,

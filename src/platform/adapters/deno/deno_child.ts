@@ -5,10 +5,10 @@ import { readerOf } from "../process/child_output.ts";
 import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
 import { programEntry, runningExecutable } from "../program_entry.ts";
 
-/** Once an upgrade has replaced the file, systems give another path, which leads nowhere. */
+/** After an upgrade has replaced the file, systems report a different path, which does not exist. */
 const EXECUTABLE = Deno.execPath();
 
-/** The words that start this program: the executable, or Deno with the module that it began with. */
+/** The command line that starts this program: the executable, or Deno with its main module. */
 function thisProgram(): readonly [string, ...string[]] {
   return Deno.build.standalone ? [EXECUTABLE] : [EXECUTABLE, "run", "-A", Deno.mainModule];
 }

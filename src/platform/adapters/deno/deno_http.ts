@@ -20,7 +20,7 @@ class DenoHttpServer implements HttpServer {
     this.#server = server;
   }
 
-  /** Deno tells nothing of its connections. */
+  /** Deno does not expose its connections. */
   closeIdle(): boolean {
     return false;
   }

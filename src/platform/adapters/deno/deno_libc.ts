@@ -18,7 +18,7 @@ export function denoOpenLibrary(): OpenLibrary | undefined {
     const { symbols } = Deno.dlopen(library, Object.fromEntries(interfaces));
     const calls = names.map(([name, { returns }]) => {
       const call = symbols[name] as (...args: unknown[]) => unknown;
-      // Deno gives 64 bits as a bigint, whatever they hold.
+      // Deno returns 64-bit results as a bigint, whatever their value.
       return [name, returns === "i64_fast" ? (...args: unknown[]) => Number(call(...args)) : call];
     });
     return { symbols: Object.fromEntries(calls) as Calls };

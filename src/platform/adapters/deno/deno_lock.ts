@@ -35,6 +35,6 @@ function claim(file: Deno.FsFile, path: string): void {
   try {
     file.writeSync(holderText());
   } catch {
-    // The disk is full. The lock holds without the text.
+    // The disk is full. The lock is held even without the text.
   }
 }

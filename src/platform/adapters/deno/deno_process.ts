@@ -83,7 +83,7 @@ function onUncaught(handler: (error: unknown) => void): void {
   });
 }
 
-/** The process as Deno gives it. */
+/** The process implementation for Deno. */
 export function denoProcess(): Process {
   return {
     args: Deno.args,
@@ -96,7 +96,7 @@ export function denoProcess(): Process {
     tellReady,
     writeOwnFile,
     exit: (code) => Deno.exit(code),
-    // Deno listens to SIGHUP itself and ends, whatever the process inherited.
+    // Deno handles SIGHUP itself and exits, whatever setting the process inherited.
     outlivesTerminal: false,
     onSignal(signal, handler) {
       Deno.addSignalListener(signal, handler);

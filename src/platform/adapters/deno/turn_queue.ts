@@ -25,7 +25,7 @@ export class TurnQueue {
   readonly #waiting = new Deque<() => void>();
   /** Short steps, on which other requests wait. */
   readonly #short = new Deque<() => void>();
-  /** Since when every turn had a step; null when the last one had none. */
+  /** The time since which every turn has had a step; null when the last turn had none. */
   #startMs: number | null = null;
   /** Whether the waiting steps wait for the network. */
   #isResting = false;

@@ -32,7 +32,7 @@ export function diskError(action: string, path: string, cause: unknown): DiskErr
   return new DiskError(known, path, `${action} ${path}: ${reason}`);
 }
 
-/** Runs `task`; what it throws becomes the {@link DiskError} of `action` on `path`. */
+/** Runs `task`, and converts its errors to a {@link DiskError} for `action` on `path`. */
 export function onDisk<T>(action: string, path: string, task: () => T): T {
   try {
     return task();

@@ -21,7 +21,7 @@ export function makeEphemeralDirectory(disk: Disk): string {
 
 /**
  * A broker writes its process id into the lock file once it has the lock, and empties the file when it stops. So an
- * empty file belongs to a starting broker, and one with text but without a lock to a killed process.
+ * empty file belongs to a starting broker, and an unlocked file with text belongs to a killed process.
  */
 function removeAbandoned(path: string, disk: Disk): void {
   try {

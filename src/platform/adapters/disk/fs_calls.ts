@@ -17,7 +17,10 @@ export function opened(path: string, flags: string): Promise<number> {
   return resultOf((done) => fs.open(path, flags, 0o644, done));
 }
 
-/** Writes what follows the first `done` of `bytes`, which belong at `position`; resolves with how many were written. */
+/**
+ * Writes the rest of `bytes` after the first `done`; `bytes` belong at `position`. Resolves with the number of bytes
+ * written.
+ */
 export function writtenTo(
   descriptor: number,
   bytes: Uint8Array,

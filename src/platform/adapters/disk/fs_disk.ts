@@ -70,7 +70,7 @@ export class FsDisk implements Disk, FileTools {
   readonly bootId = bootId();
   readonly mount = new FsMount();
   readonly lockDirectory: LockDirectory;
-  /** Two at once would share `path.tmp`. */
+  /** Two concurrent writes would share `path.tmp`. */
   readonly #atomicWrites = new WritesInTurn();
 
   readonly isCached: IsCached | null;
@@ -130,9 +130,9 @@ export class FsDisk implements Disk, FileTools {
   }
 
   /**
-   * Everything runs in other threads: before rename(2) returns, the system frees the blocks of the replaced file,
-   * which takes up to 25 ms where each is reported to the device (mount option discard). Creating and closing
-   * sometimes wait for the journal.
+   * Everything runs in other threads. Before rename(2) returns, the system frees the blocks of the replaced file, which
+   * takes up to 25 ms if each block is reported to the device (mount option discard). Creating and closing sometimes
+   * wait for the journal.
    */
   async #replaceFile(path: string, bytes: Uint8Array): Promise<void> {
     const temporary = `${path}.tmp`;
@@ -179,7 +179,7 @@ export class FsDisk implements Disk, FileTools {
       .sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
   }
 
-  /** A link to a directory counts as one: operators move partitions between volumes with them. */
+  /** A link to a directory counts as a directory: operators use links to move partitions between volumes. */
   #isDirectory(parent: string, entry: fs.Dirent): boolean {
     if (!entry.isSymbolicLink()) return entry.isDirectory();
     return fs.statSync(join(parent, entry.name), { throwIfNoEntry: false })?.isDirectory() ?? false;
@@ -195,7 +195,7 @@ export class FsDisk implements Disk, FileTools {
 
   makeDirectory(path: string): void {
     onDisk("make directory", path, () => {
-      // Making parents costs the runtimes several calls, and nearly always there are some.
+      // Creating parents costs the runtimes several calls, and the parents nearly always exist.
       if (isMade(path)) return;
       if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
         throw new DiskError(
@@ -232,7 +232,7 @@ export class FsDisk implements Disk, FileTools {
   }
 
   async #syncDirectory(path: string): Promise<void> {
-    // Windows opens no directories as files, and journals what happens to them.
+    // Windows cannot open directories as files, and it journals changes to them.
     if (process.platform === "win32") return;
     try {
       const descriptor = await opened(path, "r");
@@ -261,7 +261,8 @@ export class FsDisk implements Disk, FileTools {
       await this.#together.flush();
       return true;
     } catch {
-      // The system has no such command, or no file to start it. Or a disk has failed, which each file's sync will tell.
+      // The command is missing, or no file descriptor is left to start it. Or a disk has failed, which each file's sync
+      // will report.
       return false;
     }
   }

@@ -26,7 +26,7 @@ export interface FileTools {
   readonly isCached: IsCached | null;
   /** Syncs whole file systems at once, so that the sync of each file is quick. False when not in use, or it failed. */
   syncShared(): Promise<boolean>;
-  /** Whether what is at this path has to survive a crash of the machine. */
+  /** Whether the data at this path must survive a crash of the machine. */
   mustSync(path: string): boolean;
 }
 

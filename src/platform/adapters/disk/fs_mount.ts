@@ -1,6 +1,6 @@
 /**
- * Mounts over node:fs. What hangs there keeps a thread of the runtime, of which Bun has as many as processors, at least
- * two, Node four, and Deno 32: so only some operations run at a time, and those of other disks find the rest.
+ * Mounts over node:fs. An operation that hangs blocks a thread of the runtime. Bun has one thread per processor and at
+ * least two, Node has four, and Deno 32. So concurrent operations are limited, which leaves threads for other disks.
  */
 
 import * as fs from "node:fs";
@@ -82,7 +82,7 @@ export class FsMount implements Mount {
   async create(path: string): Promise<MountedFile> {
     const descriptor = await this.#run("create", path, () => opened(path, "w"), { undo: closed });
     let position = 0;
-    /** What still uses the descriptor, perhaps long after its caller has given up. */
+    /** The operation that still uses the descriptor, perhaps long after its caller has given up. */
     let running: Promise<void> | null = null;
     const use = (action: string, call: () => Promise<void>) =>
       this.#run(action, path, () => running = call().finally(() => running = null));
@@ -136,7 +136,10 @@ export class FsMount implements Mount {
     });
   }
 
-  /** Runs `call` in its turn; `always` even if nobody waits for it any more. `undo` takes back what comes late. */
+  /**
+   * Runs `call` in its turn; with `always`, even if nobody waits for it any more. `undo` reverts a result that arrives
+   * too late.
+   */
   #run<T>(
     action: string,
     path: string,

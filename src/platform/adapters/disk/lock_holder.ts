@@ -20,7 +20,7 @@ function holderId(content: Uint8Array): number | null {
   return text === undefined ? null : Number(text);
 }
 
-/** Whether the process that wrote `content` is another one and runs. */
+/** Whether `content` was written by another process that is still running. */
 export function isAlive(content: Uint8Array): boolean {
   const id = holderId(content);
   if (id === null || id === process.pid) return false;
@@ -31,7 +31,7 @@ export function isAlive(content: Uint8Array): boolean {
   }
 }
 
-/** The error of a second process; `content` is what the first one wrote. */
+/** The error for a second process; `content` is the text that the first process wrote. */
 export function lockedError(path: string, content: Uint8Array): DiskError {
   const id = holderId(content);
   const who = id === null ? "another process" : `process ${id}`;

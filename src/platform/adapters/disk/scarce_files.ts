@@ -39,7 +39,7 @@ export class ScarceFiles {
     }
   }
 
-  /** The same for tasks in other threads, of which only some run at a time. */
+  /** Like {@link open}, for tasks in other threads; only a limited number run at a time. */
   openAside<T>(task: () => Promise<T>): Promise<T> {
     return this.#aside.run(async () => {
       while (true) {
@@ -53,8 +53,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Runs so many tasks at a time from now on, for a shutdown. Their files stay open until a sync of the whole file system
-   * has ended, and only those that wait together share that sync.
+   * Sets the number of concurrent tasks, for a shutdown. Their files stay open until a sync of the whole file system
+   * has ended, and only tasks that wait at the same time share that sync.
    */
   raiseLimit(atOnce: number): void {
     this.#aside.raise(atOnce);

@@ -11,7 +11,7 @@ export class SharedFlush {
   readonly #runs: SharedRuns;
   #failure: { readonly error: unknown } | null = null;
 
-  /** `task` makes everything written before it is called safe. */
+  /** `task` makes all writes before its call durable. */
   constructor(task: () => Promise<void>) {
     this.#runs = new SharedRuns(async () => {
       if (this.#failure !== null) throw this.#failure.error;

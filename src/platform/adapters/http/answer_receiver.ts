@@ -15,13 +15,13 @@ import { DecodeError } from "../../../core/errors.ts";
 import type { ReceivedAnswer } from "../../http.ts";
 import { fetchError } from "../network/network_errors.ts";
 
-/** The priority of the thread and of the one in which Bun reads from the network; normal is 0, the lowest 19. */
+/** The priority of this thread and of Bun's network thread; 0 is normal, 19 the lowest. */
 const PRIORITY = 10;
 
 /**
- * Deno keeps whole answers for long, so it gets them in parts, which take Bun twice the time. One byte more than there
- * is room for says that the answer is too long. Nothing is written once the thread knows that a request is given up.
- * It knows before the next request comes, which may use the same memory.
+ * Deno holds on to whole responses for a long time, so there they are read in parts; on Bun that takes twice as long.
+ * One byte beyond the available space shows that the response is too long. The thread stops writing once it knows that
+ * a request is cancelled. It learns that before the next request arrives, which may use the same memory.
  */
 const RECEIVE = `
 const fs = require("node:fs");
@@ -79,7 +79,7 @@ parentPort.on("message", async ({ id, request }) => {
 });
 `;
 
-/** What the thread says of a request. */
+/** The result that the thread reports for a request. */
 interface Outcome {
   readonly id: number;
   readonly answer?: {
@@ -91,7 +91,7 @@ interface Outcome {
 }
 
 class AnswerReceiver {
-  /** Begun with the first request; null when it has ended. */
+  /** Started by the first request; null when it has ended. */
   #thread: Worker | null = null;
   #lastId = 0;
   readonly #waiting = new Map<number, PromiseWithResolvers<Outcome>>();
@@ -106,7 +106,7 @@ class AnswerReceiver {
     thread.ref();
     const { buffer: memory, byteOffset: position, length: room } = target;
     const headers = [...request.headers];
-    // Deno takes long to pass on a view of memory, and none for the memory itself.
+    // Deno is slow to pass a view of memory to a thread, but passes the memory itself at no cost.
     thread.postMessage({ id, request: { url, method, headers, memory, position, room } });
     const onAbort = () => {
       thread.postMessage({ id });
@@ -120,7 +120,7 @@ class AnswerReceiver {
       return { ...answer, headers: new Headers(answer.headers) };
     } finally {
       this.#waiting.delete(id);
-      // The process may end once nobody waits for an answer.
+      // The process may exit once no response is pending.
       if (this.#waiting.size === 0) thread.unref();
       signal.removeEventListener("abort", onAbort);
     }
@@ -131,7 +131,7 @@ class AnswerReceiver {
     thread.on("message", (outcome: Outcome) => this.#waiting.get(outcome.id)?.resolve(outcome));
     let reason = new Error("the thread that receives responses has exited");
     thread.on("error", (error: Error) => reason = error);
-    // Only now can it write no more, and the next thread may get the same memory.
+    // Only after its exit is the thread unable to write, so only now may the next thread get the same memory.
     thread.on("exit", () => {
       this.#thread = null;
       for (const { reject } of this.#waiting.values()) reject(reason);

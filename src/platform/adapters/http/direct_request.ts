@@ -1,6 +1,6 @@
 /**
- * Sends requests with own keys and trusted certificates, or past the proxy of the environment. `fetch` supports neither
- * on any of the runtimes.
+ * Sends requests with custom keys and trusted certificates, or bypassing the proxy of the environment. `fetch` supports
+ * neither on any of the runtimes.
  */
 
 import { Agent, type IncomingMessage, request as httpRequest } from "node:http";
@@ -21,7 +21,7 @@ export async function directRequest(
     method: request.method,
     headers: { ...Object.fromEntries(request.headers), "content-length": String(body.length) },
     signal: request.signal,
-    // As Java's trust stores: each certificate in them is trusted, not only those that sign themselves.
+    // As in Java's trust stores, every certificate in the store is trusted, not only self-signed ones.
     allowPartialTrustChain: true,
     ...(key === null ? {} : { key }),
     ...(chain === null ? {} : { cert: chain }),

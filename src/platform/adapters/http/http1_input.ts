@@ -1,4 +1,4 @@
-/** Reads the requests of a connection as HTTP/1.1 has them (RFC 9112), one after the other. */
+/** Reads the HTTP/1.1 requests of a connection (RFC 9112), one after the other. */
 
 import { Buffer } from "node:buffer";
 import type { Connection } from "../../network/network.ts";

@@ -56,14 +56,16 @@ class ServedConnection {
       await this.#connection.secured;
       while (await this.#answerNext() && !this.#serving.isStopping());
     } catch {
-      // The client has closed the connection, or a response failed: closing the connection is the only way to tell.
+      // The client has closed the connection, or a response failed: closing the connection is the only way to signal
+      // that.
     } finally {
       this.close();
     }
   }
 
   close(): void {
-    // It stays in its server's list until its read has failed, and must not count as closed again meanwhile.
+    // The connection stays in its server's list until its read has failed, and must not be counted as closed again
+    // meanwhile.
     this.isIdle = false;
     this.#onLeft();
     this.#connection.close();
@@ -187,7 +189,7 @@ class ServedConnection {
 /** The body of a request, for the handler. */
 class Incoming {
   readonly body: Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array<ArrayBuffer>> | null;
-  /** Whether the body is complete; only then the start of the next request is known. */
+  /** Whether the body is complete; only then is the start of the next request known. */
   isRead = true;
 
   constructor(body: RequestBody, allow: () => Promise<void>) {

@@ -17,7 +17,7 @@ const BURST_BYTES = 512 * 1024;
 const PROBE_BYTES = 16 * 1024;
 /** How many bytes all connections send in one turn of the event loop: some milliseconds of work. */
 const TURN_BYTES = 4 * 1024 * 1024;
-/** The same while many connections are sending, because each needs more time in the event loop. */
+/** The limit per turn while many connections are sending, because each needs more time in the event loop. */
 const BUSY_TURN_BYTES = 1024 * 1024;
 /** The number of waiting connections from which {@link BUSY_TURN_BYTES} applies. */
 const BUSY_CONNECTIONS = 8;
@@ -48,7 +48,7 @@ class TurnShare {
     return null;
   }
 
-  /** A timer is due only after the network. */
+  /** A timer fires only after the network was polled. */
   #count(): void {
     this.#isCounting = true;
     setTimeout(() => this.#onTurn(), 0);

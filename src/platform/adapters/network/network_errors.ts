@@ -50,7 +50,7 @@ const meanings: Readonly<Record<string, Meaning>> = {
   Interrupted: closed,
 };
 
-/** The IPv4 address of a peer that came over IPv4 to a socket of both families, which calls it `::ffff:1.2.3.4`. */
+/** The plain IPv4 address of an IPv4 peer on a dual-stack socket, which reports it as `::ffff:1.2.3.4`. */
 export function plainHost(host: string): string {
   return /^::ffff:\d+\.\d+\.\d+\.\d+$/i.test(host) ? host.slice(7) : host;
 }
@@ -68,7 +68,7 @@ export function networkError(action: string, address: Address, cause: unknown): 
   return new NetworkError(ourCode, `${action} ${formatAddress(address)}: ${reason}`);
 }
 
-/** The error of an HTTP request that got no answer. Runtimes hide the reason in a cause, or behind advice. */
+/** The error of an HTTP request that got no response. Runtimes hide the reason in a cause, or behind advice. */
 export function fetchError(thrown: unknown): Error {
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;
   const known = meanings[String((Object(cause) as { code?: unknown }).code)];
@@ -81,7 +81,7 @@ export function closedError(action: string, address: Address): NetworkError {
   return new NetworkError("closed", `${action} ${formatAddress(address)}: the connection is closed`);
 }
 
-/** The error of a connection attempt that took longer than it may. */
+/** The error of a connection attempt that timed out. */
 export function connectTimeoutError(address: Address, timeoutMs: number): NetworkError {
   return new NetworkError(
     "timeout",
@@ -89,7 +89,7 @@ export function connectTimeoutError(address: Address, timeoutMs: number): Networ
   );
 }
 
-/** An error as the system would report it, for adapters that must say it themselves. */
+/** An error in the system's form, for adapters that must create it themselves. */
 export function systemError(code: string): Error {
   return Object.assign(new Error(code), { code });
 }

@@ -2,7 +2,7 @@
 
 import { lookup } from "node:dns/promises";
 
-/** The first address, which is one of IPv4 where there is one, as with Java. */
+/** The first address, preferring IPv4 as Java does. */
 export async function systemLookUp(name: string): Promise<string | null> {
   const found = await lookup(name, { all: true }).catch(() => []);
   return (found.find(({ family }) => family === 4) ?? found[0])?.address ?? null;

@@ -1,4 +1,6 @@
-/** Keys and certificates as node:tls takes them, on Bun and Deno too, and whether a certificate names a host. */
+/**
+ * Converts keys and certificates for node:tls, also on Bun and Deno, and checks whether a certificate matches a host.
+ */
 
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
@@ -23,7 +25,7 @@ export class SystemTlsContext implements TlsContext {
       this.secure = tls.createSecureContext({
         minVersion,
         maxVersion,
-        // As Java's trust stores: each certificate in them is trusted, not only those that sign themselves.
+        // As in Java's trust stores, every certificate in the store is trusted, not only self-signed ones.
         allowPartialTrustChain: true,
         ...(key === null ? {} : { key }),
         ...(chain === null ? {} : { cert: chain }),

@@ -3,7 +3,7 @@
 import { formatAddress } from "../../network/address.ts";
 import { type Address, NetworkError } from "../../network/network.ts";
 
-/** By a part of OpenSSL's name, the first that fits. */
+/** Keyed by a part of OpenSSL's error name; the first match wins. */
 const failures: readonly (readonly [part: string, reason: string])[] = [
   ["HTTP_REQUEST", "received HTTP instead of TLS"],
   ["HTTPS_PROXY_REQUEST", "received HTTP instead of TLS"],
@@ -25,7 +25,7 @@ const failures: readonly (readonly [part: string, reason: string])[] = [
   ["ALERT_HANDSHAKE_FAILURE", "the peer supports none of the offered TLS parameters"],
 ];
 
-/** What is wrong with a certificate, by OpenSSL's names. */
+/** Descriptions of certificate errors, by OpenSSL's names. */
 const distrusts: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: "it has expired",
   CERT_NOT_YET_VALID: "it is not valid yet",

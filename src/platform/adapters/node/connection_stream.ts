@@ -1,4 +1,4 @@
-/** A connection as a stream of Node, for node:tls to speak over: Deno's own sockets lose the end of such streams. */
+/** Wraps a connection in a Node stream for node:tls, because Deno's own sockets lose the end of such streams. */
 
 import { Duplex } from "node:stream";
 import type { Connection } from "../../network/network.ts";

@@ -13,7 +13,7 @@ import { systemRandom } from "../system_random.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
 import { systemTls } from "../network/system_tls.ts";
 
-/** The machine as Node gives it. */
+/** The platform implementation for Node. */
 export function nodePlatform(): Platform {
   return {
     clock: systemClock,

@@ -8,13 +8,13 @@ import { readerOf } from "../process/child_output.ts";
 import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
 import { programEntry, runningExecutable } from "../program_entry.ts";
 
-/** Where the files of a program that Bun compiled seem to be. */
+/** The virtual location of the files of a program that Bun compiled. */
 const COMPILED = /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/;
 
-/** Once an upgrade has replaced the file, systems give another path, which leads nowhere. */
+/** After an upgrade has replaced the file, systems report a different path, which does not exist. */
 const EXECUTABLE = process.execPath;
 
-/** The words that start this program: the executable, or the runtime with the module that it began with. */
+/** The command line that starts this program: the executable, or the runtime with its main module. */
 function thisProgram(): readonly string[] {
   const [runtime = EXECUTABLE, script = ""] = process.argv;
   return COMPILED.test(script) || script === "" ? [EXECUTABLE] : [runtime, ...process.execArgv, script];

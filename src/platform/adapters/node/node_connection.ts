@@ -39,7 +39,7 @@ export class NodeConnection implements Connection {
     const socket = this.socket;
     return new Promise((resolve, reject) => {
       socket.write(bytes, (error) => {
-        // Node reports no error for a write that waited when the socket was destroyed.
+        // Node reports no error for a write that was pending when the socket was destroyed.
         if (error || socket.destroyed) reject(this.#error("write to", error));
         else resolve();
       });

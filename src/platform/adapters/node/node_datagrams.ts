@@ -33,7 +33,7 @@ class NodeDatagramSocket implements DatagramSocket {
     const address = isIP(host) === 0 ? this.#resolve(host) : host;
     if (address === null || this.#isClosed || port === 0) return;
     const isOther = isIP(address) !== this.#family;
-    // A socket for IPv6 reaches IPv4 by addresses of this form; the other way round there is none.
+    // An IPv6 socket reaches IPv4 through addresses of this form; an IPv4 socket cannot reach IPv6.
     if (isOther && this.#family === 4) return;
     try {
       this.#socket.send(Uint8Array.from(bytes), port, isOther ? `::ffff:${address}` : address, () => {});

@@ -38,7 +38,7 @@ function claim(descriptor: number, path: string): void {
   try {
     fs.writeSync(descriptor, holderText(), 0, null, 0);
   } catch (error) {
-    // The disk is full. The lock of the system holds without the text.
+    // The disk is full. The system's lock is held even without the text.
     if (isFlocked === null) throw error;
   }
 }

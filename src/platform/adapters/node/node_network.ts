@@ -42,7 +42,7 @@ class NodeListener implements Listener {
   }
 }
 
-/** What is used of libuv's TCP handle. Results below zero are negated error numbers. */
+/** The used part of libuv's TCP handle. Results below zero are negated error numbers. */
 interface TcpHandle {
   bind(host: string, port: number): number;
   bind6(host: string, port: number, flags: number): number;
@@ -54,8 +54,8 @@ interface TcpBinding {
 }
 
 /**
- * Binds at once. `server.listen(port, host)` would look the host up first, even a literal address, and know its
- * address and its failure only later; a bound handle is taken synchronously.
+ * Binds synchronously. `server.listen(port, host)` would resolve the host first, even a literal address, and report its
+ * address or failure only later; it accepts a bound handle synchronously.
  */
 function boundHandle({ host, port }: Address): TcpHandle {
   const literal = host === "localhost" ? "127.0.0.1" : host;

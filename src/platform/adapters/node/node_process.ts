@@ -85,7 +85,7 @@ function writeError(error: Error): Error {
   return gone ? new BrokenPipeError("write: broken pipe") : diskError("write", "the output", error);
 }
 
-/** The process as Bun or Node gives it. */
+/** The process implementation for Bun and Node. */
 export function nodeProcess(): Process {
   return {
     args: process.argv.slice(2),
@@ -125,13 +125,13 @@ export function nodeProcess(): Process {
  * added, which would replace the inherited setting.
  */
 function ignoresHangup(): boolean {
-  // Node resets the signals that it inherits. Shells note there which program they have started.
+  // Node resets the signal settings that it inherits. Shells record in this variable which program they started.
   if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
   try {
     const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
     return (BigInt(`0x${mask}`) & 1n) === 1n;
   } catch {
-    // Only Linux tells. Elsewhere too, nohup leaves no output on a terminal.
+    // Only Linux reports this. On other systems too, nohup leaves no output connected to a terminal.
     return !isatty(1) && !isatty(2);
   }
 }

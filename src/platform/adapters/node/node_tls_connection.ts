@@ -36,7 +36,7 @@ class NodeTlsConnection extends NodeConnection {
       socket.once("error", (error) => reject(handshakeError(this.remote, error)));
       for (const end of ["end", "close"]) socket.once(end, () => reject(endedError(this.remote)));
     });
-    // Optional to await: reads fail as well.
+    // Awaiting this promise is optional: reads fail as well.
     this.secured.catch(() => {});
   }
 
@@ -53,7 +53,7 @@ class NodeTlsConnection extends NodeConnection {
   }
 
   override write(bytes: Uint8Array): Promise<void> {
-    // Deno fails to write nothing over TLS.
+    // On Deno an empty write over TLS fails.
     return bytes.length === 0 ? Promise.resolve() : super.write(bytes);
   }
 

@@ -1,4 +1,4 @@
-/** What a child process prints, read into buffers of the caller. */
+/** The output of a child process, read into the caller's buffers. */
 
 import type { ChildProcess } from "../../process.ts";
 

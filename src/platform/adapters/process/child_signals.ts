@@ -9,8 +9,8 @@ interface Child {
 }
 
 /**
- * Windows kills a process for every signal. A child of Sluice also stops in order when its standard input ends, so that
- * takes the place of SIGTERM there. Throws for the signals that nothing can replace.
+ * On Windows every signal kills the process. A child of Sluice also stops cleanly when its standard input ends, so
+ * closing the input replaces SIGTERM there. Throws for signals that have no replacement.
  */
 export function signalChild(child: Child, signal: ChildSignal, system: string = process.platform): void {
   if (system !== "win32" || signal === "SIGKILL") child.kill(signal);

@@ -22,8 +22,8 @@ const MADV_DONTNEED = 4;
 const SIGNATURES = { madvise: { args: ["u64", "u64", "i32"], returns: "i32" } };
 
 /**
- * The mappings of the file at `path` for reading or executing in these /proc/PID/smaps whose pages are unchanged:
- * releasing a changed page, for example by the dynamic linker, would lose the change.
+ * The read-only or executable mappings of the file at `path`, from the given /proc/PID/smaps, whose pages are
+ * unchanged. Releasing a page that was changed, for example by the dynamic linker, would lose the change.
  */
 export function unchangedMappings(smaps: string, path: string): Range[] {
   const ranges: Range[] = [];

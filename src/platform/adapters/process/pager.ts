@@ -1,4 +1,4 @@
-/** The user's pager: what `PAGER` names, else less. */
+/** The user's pager: the program in `PAGER`, or `less` by default. */
 
 import { spawn } from "node:child_process";
 import process from "node:process";

@@ -3,7 +3,7 @@
 import process from "node:process";
 import type { CpuUse, MemoryUse } from "../../process.ts";
 
-/** Takes what `memoryUsage` returns. */
+/** Takes the result of `memoryUsage`. */
 export function memoryOf(
   { rss, heapUsed, heapTotal, external }: Record<"rss" | "heapUsed" | "heapTotal" | "external", number>,
 ): MemoryUse {

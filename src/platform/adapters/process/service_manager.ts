@@ -1,4 +1,4 @@
-/** Tells systemd that a service is ready (`Type=notify`), with the program that comes with it. */
+/** Notifies systemd that a service is ready (`Type=notify`), using systemd's own program. */
 
 import { spawn } from "node:child_process";
 import process from "node:process";

@@ -1,6 +1,6 @@
 /**
- * Ends this process when its code does not come back, when it takes too much memory, or when the process that started it
- * has ended. A thread of its own sees that while the code runs.
+ * Ends this process when its code hangs, when it uses too much memory, or when its parent process has ended. A separate
+ * thread detects this while the code runs.
  */
 
 import * as fs from "node:fs";
@@ -10,27 +10,30 @@ import { Worker } from "node:worker_threads";
 import { killGroup } from "./child_signals.ts";
 
 export interface WatchLimits {
-  /** The most memory of the process, in bytes. */
+  /** The memory limit of the process, in bytes. */
   readonly maxMemoryBytes: number;
-  /** How much processor time code may take without giving others a turn, in milliseconds. */
+  /** How much processor time code may use without yielding, in milliseconds. */
   readonly maxBusyMs: number;
 }
 
-/** How often the thread looks, and how often the process shows that it comes back, in milliseconds. */
+/** The interval of the thread's checks and of the process's heartbeats, in milliseconds. */
 const INTERVAL_MS = 50;
-/** The same for jobs, which can take tens of megabytes meanwhile. */
+/** The interval for jobs, which can allocate tens of megabytes between two checks. */
 const JOB_INTERVAL_MS = 20;
-/** About the memory of the thread. */
+/** The approximate memory use of the thread. */
 const THREAD_BYTES = 16 * 1024 * 1024;
 /** How long an orderly end may take after standard input has ended, in milliseconds. */
 const GRACE_MS = 3_000;
 /** A lower priority than that of the process that started it. */
 const PRIORITY = 5;
 
-/** How long code may wait without giving others a turn, in milliseconds. */
+/** How long code may wait without yielding, in milliseconds. */
 const MAX_SILENCE_MS = 300_000;
 
-/** On a busy machine code takes longer, so its processor time counts. The silence is counted: the machine may sleep. */
+/**
+ * On a busy machine code takes longer, so the limit applies to its processor time. Silence is measured by counting
+ * checks, because the machine may sleep.
+ */
 const WATCH = `
 const fs = require("node:fs");
 const { beats, maxMemoryBytes, maxBusyMs, maxSilenceMs, intervalMs, graceMs, mark, place, listens } =
@@ -96,14 +99,20 @@ export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => 
 
 /** A process that does jobs, as {@link watchJobs} sees it. */
 export interface WatchedJobs {
-  /** The line at a limit has the number in it as `place`, and `limit` is "memory" for that limit. */
+  /**
+   * When a limit is hit, the printed line contains this number as `place`; its `limit` is "memory" for the memory
+   * limit.
+   */
   readonly place: Int32Array;
   /** The memory of the process before its first job. */
   readonly baseBytes: number;
   residentBytes(): number;
 }
 
-/** The same for a process that reads its input itself, and may grow by `allowedBytes`. Resolves once it is watched. */
+/**
+ * Like {@link watchThisProcess}, for a process that reads its input itself and may grow by `allowedBytes`. Resolves
+ * once the process is watched.
+ */
 export async function watchJobs(
   { maxBusyMs, allowedBytes }: { readonly maxBusyMs: number; readonly allowedBytes: number },
   mark: string,

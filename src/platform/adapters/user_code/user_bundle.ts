@@ -1,6 +1,7 @@
 /**
- * Makes one JavaScript module of a user's file and what it imports. Imports resolve as in an editor: packages by `main`
- * or `exports`, files without an ending, and the `paths` of tsconfig.json. Bun has a bundler; Deno and Node use Rolldown.
+ * Bundles a user's file and its imports into one JavaScript module. Imports resolve as in an editor: packages by `main`
+ * or `exports`, files without an extension, and the `paths` of tsconfig.json. Bun has a bundler; Deno and Node use
+ * Rolldown.
  */
 
 import { readFileSync } from "node:fs";
@@ -109,7 +110,7 @@ const loader = Symbol.for("sluice.loadBundler");
 
 function loadRolldown(): Promise<typeof Rolldown> {
   const { [loader]: load } = globalThis as { readonly [loader]?: () => Promise<typeof Rolldown> };
-  // A variable keeps it out of Bun's executable.
+  // Using a variable keeps Rolldown out of Bun's executable.
   const name = "rolldown";
   return load === undefined ? import(name) : load();
 }
@@ -139,7 +140,7 @@ function rolldownPlugin(options: BundleOptions): Rolldown.Plugin {
   };
 }
 
-/** The place and the first line of a message of Rolldown, which goes on with a drawing of the source. */
+/** The location and the first line of a Rolldown message; the rest of the message is a drawing of the source. */
 function rolldownError({ code, id, loc, exporter, message }: Rolldown.RolldownLog, path: string): UsageError {
   const file = resolve(dirname(path), id ?? path);
   const place = loc === undefined ? file : `${file}:${loc.line}:${loc.column + 1}`;

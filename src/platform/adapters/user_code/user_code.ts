@@ -25,7 +25,10 @@ const FRAME = new RegExp(
   `^\\s+at (?:(.*?) \\()?(?:async )?(?:data:|blob:|${SOURCE_NAME}).*:(\\d+):(\\d+)\\)?$`,
 );
 
-/** The bundles that were imported. Each begins on the line after the one before, so a line number tells them apart. */
+/**
+ * The imported bundles. Each begins on the line after the end of the previous one, so a line number identifies its
+ * bundle.
+ */
 const imported: { readonly bundle: UserBundle; readonly headLine: number }[] = [];
 let usedLines = 0;
 
@@ -113,7 +116,7 @@ export function userCalls(stack: string): string[] {
     });
     if (found.source === null) return [];
     const place = `${resolve(bundle.folder, found.source)}:${found.line}:${found.column + 1}`;
-    // Rolldown numbers the names that several modules have.
+    // Rolldown adds a number to names that occur in several modules.
     return name === undefined ? `at ${place}` : `at ${name.replace(/\$\d+$/, "")} (${place})`;
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Imports whose names a program computes. A bundler cannot follow them, so each gets a bundle of its own when it runs.
- * That bundle shares the user's modules that have run already.
+ * Imports whose names are computed at run time. A bundler cannot follow them, so each gets its own bundle when it runs.
+ * That bundle shares the user's modules that have already run.
  */
 
 import { resolve } from "node:path";
@@ -12,7 +12,7 @@ import { hasCommonJsExports, isInstalled } from "./user_modules.ts";
 export const LINKER = "__sluiceLinker";
 
 export interface Linker {
-  /** `import()` as the file at `importer` has it. */
+  /** `import()` as seen from the file at `importer`. */
   import(importer: string): (name: unknown, options?: ImportCallOptions) => Promise<object>;
   require(importer: string): unknown;
   /** The user's modules that have run, by path. */
@@ -53,7 +53,7 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
 
 const EXPORTS_ENDING = ".sluice-exports.cjs";
 
-/** Modules without a file, which have the exports of those that have run. CommonJS keeps their bindings live. */
+/** Virtual modules with the exports of the modules that have already run. CommonJS keeps their bindings live. */
 export function exportModules({ modules }: Linker): Record<string, string> {
   return Object.fromEntries([...modules.keys()].map((path) => [
     path + EXPORTS_ENDING,
@@ -61,7 +61,10 @@ export function exportModules({ modules }: Linker): Record<string, string> {
   ]));
 }
 
-/** A module's text with a last line that registers it; or, for one that is among `modules`, a text that refers to it. */
+/**
+ * A module's text plus a last line that registers it. For a module that is in `modules`, a text that refers to it
+ * instead.
+ */
 export function sharedText(path: string, text: string, modules: Linker["modules"]): string {
   if (isInstalled(path)) return text;
   const name = JSON.stringify(path);

@@ -1,4 +1,4 @@
-/** The modules of a user's program as every bundler gets them, so that a program means the same on every runtime. */
+/** Prepares the modules of a user's program for every bundler, so that a program behaves the same on every runtime. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import { UsageError } from "../../../core/errors.ts";
 import { savedText } from "../../../core/text/text_file.ts";
 
-/** The endings of the files that {@link moduleText} reads. */
+/** The extensions of the files that {@link moduleText} reads. */
 export const CODE_FILE = /\.([cm]?[jt]sx?|node)$/;
 
 /** The name under which the runtime resolves an import; null for an import that belongs into the bundle. */
@@ -35,7 +35,9 @@ function withOwnMeta(text: string, path: string): string {
   );
 }
 
-/** The same for the variables of CommonJS. They go on the first line, so that line numbers stay right. */
+/**
+ * Like {@link withOwnMeta}, for the variables of CommonJS. They go on the first line, so that line numbers stay right.
+ */
 function withOwnVariables(text: string, path: string): string {
   const variables = Object.entries({ __dirname: dirname(path), __filename: path })
     .filter(([name]) =>
@@ -55,8 +57,8 @@ export function hasCommonJsExports(text: string): boolean {
 }
 
 /**
- * Marks a user's file with `import` statements as an ES module. Below `"type": "commonjs"`, which `npm init` writes,
- * Rolldown takes a file without exports for CommonJS, and nothing waits for its top-level `await`.
+ * Marks a user's file with `import` statements as an ES module. Under `"type": "commonjs"`, which `npm init` writes,
+ * Rolldown treats a file without exports as CommonJS, and nothing waits for its top-level `await`.
  */
 export function withModuleMark(text: string, path: string): string {
   const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);

@@ -78,7 +78,7 @@ function readDescriptor(bytes: Uint8Array, at: number): FrameDescriptor {
   };
 }
 
-/** Reads one frame from behind its magic on and returns where it ends. */
+/** Reads one frame, starting after its magic, and returns its end position. */
 function* readFrame(bytes: Uint8Array, from: number, output: Output): Generator<void, number> {
   const frame = readDescriptor(bytes, from);
   const startedAt = output.length;
@@ -128,7 +128,7 @@ function readBlock(
   const before = output.buffer.subarray(Math.max(startedAt, output.length - HISTORY_BYTES), output.length);
   const block = lz4DecompressBlock(bytes, at, at + size, {
     history: frame.blocksIndependent ? null : before,
-    // No byte of a block stands for more than 255, so that small input never claims much memory.
+    // Each byte of a block expands to at most 255 bytes, so small input never claims much memory.
     maxBytes: Math.min(frame.maxBlockBytes, size * 255, output.room),
   });
   output.append(block, 0, block.length);

@@ -84,7 +84,7 @@ function release(): void {
   if (kept !== undefined && kept.bytes.length > MAX_REUSED_MEMORY_BYTES) kept = undefined;
 }
 
-/** Where output goes behind an input of `inputBytes`. */
+/** The position of the output after an input of `inputBytes`. */
 function outputAt(inputBytes: number): number {
   return INPUT_AT + inputBytes + SLACK_BYTES;
 }
@@ -114,8 +114,8 @@ export function snappyCompressBlock(source: Uint8Array, from: number, to: number
 
 /**
  * Decompresses the LZ4 block in `source` from `from` to `to`: a view that is valid until the next call. Matches may
- * reach into `history`, which is what came before. Throws DecompressError when the block is malformed, or has more
- * than `maxBytes`.
+ * refer to `history`, the preceding output. Throws DecompressError when the block is malformed, or has more than
+ * `maxBytes`.
  */
 export function lz4DecompressBlock(
   source: Uint8Array,

@@ -14,9 +14,9 @@ const HEADER = Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0, 0, 0, 
 const MAGIC_BYTES = 8;
 /** How much Java's stream puts in a chunk. */
 const CHUNK_BYTES = 32768;
-/** An int32 and the varint of a length up to {@link CHUNK_BYTES}, and how much a chunk may grow at worst. */
+/** An int32, the varint of a length up to {@link CHUNK_BYTES}, and the worst-case growth of a chunk. */
 const CHUNK_OVERHEAD_BYTES = 4 + 3 + 32 + CHUNK_BYTES / 6;
-/** The densest element, a copy of 64 bytes, takes three. */
+/** The densest element, a copy of 64 bytes, takes three bytes. */
 const MAX_RATIO = 22;
 
 function beginsStream(bytes: Uint8Array, at: number): boolean {
@@ -56,7 +56,10 @@ function* rawSteps(bytes: Uint8Array, from: number, to: number, output: Output):
   yield* snappyElementSteps(bytes, elementsAt, to, output.claim(outputBytes));
 }
 
-/** How many bytes the raw snappy from `from` to `to` gives; throws when it cannot or when `maxBytes` are fewer. */
+/**
+ * The decompressed size of the raw snappy from `from` to `to`; throws when that size is impossible or exceeds
+ * `maxBytes`.
+ */
 function readPreamble(
   bytes: Uint8Array,
   from: number,

@@ -93,7 +93,7 @@ function integerCopier(type: PrimitiveType): Copy {
   };
 }
 
-/** Plain bytes have a character for each of them, as in Avro's own JSON. */
+/** Plain bytes are written as one character per byte, as in Avro's own JSON. */
 function bytesCopier(type: PrimitiveType | FixedType): Copy {
   const readable = readableBytes(type);
   return (reader, output) => {
@@ -128,7 +128,7 @@ function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
   };
 }
 
-/** Its fields are prepared with the first value, because they may refer to the record. */
+/** The fields are prepared at the first value, because they may refer to the record itself. */
 function recordCopier(type: RecordType): Copy {
   let fields:
     | readonly { readonly name: string; readonly label: string; readonly copy: Copy }[]

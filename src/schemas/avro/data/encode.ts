@@ -12,7 +12,7 @@ import { bothReadings, describe, type ScalarType, storedOf } from "./scalars.ts"
 import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
 import { choicesOf, closestChoice, defaultChoice, givenFields } from "./unions.ts";
 
-/** How much of a list of names a message has, in characters. */
+/** The maximum length of a list of names in a message, in characters. */
 const MAX_SHOWN = 100;
 
 /** The bytes for a JSON text. Throws {@link SchemaError} when it does not match the type. */

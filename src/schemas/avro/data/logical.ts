@@ -12,15 +12,15 @@ import type { FixedType, PrimitiveType } from "../types.ts";
 export interface Readable<Stored> {
   /**
    * Null when there is no readable form, such as for a day after the year 9999; the stored value is shown then.
-   * `onInvalid` gets the reason why a value is none of the type.
+   * `onInvalid` gets the reason why a value is invalid for the type.
    */
   show(stored: Stored, onInvalid?: (reason: string) => void): unknown;
-  /** Null when the value is no readable form. */
+  /** Null when the value is not in a readable form. */
   read(value: unknown): Stored | null;
 }
 
 const DAY_MS = 86_400_000;
-/** The most digits: a damaged length would take minutes to print. */
+/** The maximum number of digits: a value with a corrupt length would take minutes to print. */
 const MAX_DIGITS = 1000;
 
 /** The readable form of an int or long; null where it is a plain number. */
@@ -56,7 +56,7 @@ const UUID: Readable<Uint8Array> = {
   },
 };
 
-/** `digits` is how many the fraction of a second has. */
+/** `digits` is the number of digits in the fraction of a second. */
 function time(digits: number): Readable<Long> {
   const { show } = timestamp(digits, "");
   return {

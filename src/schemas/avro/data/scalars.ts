@@ -59,8 +59,8 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
 }
 
 /**
- * The two amounts that a text can be for a decimal: its digits, and its characters as bytes, which is Avro's own JSON.
- * Null when it has one reading at most.
+ * The two values that a text can mean for a decimal: its digits, or its characters as bytes, as in Avro's own JSON.
+ * Null when it has at most one reading.
  */
 export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
@@ -74,7 +74,7 @@ export function bothReadings(type: ScalarType, value: unknown): readonly [string
 /** The shortest number that becomes the same float. */
 export function shortestFloat(float: number): number {
   if (float === 0) return float;
-  // A float has 6 digits at least, and zeros at their end do not show.
+  // A float has at least 6 digits, and trailing zeros are not printed.
   for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(float.toPrecision(digits));
     if (Math.fround(short) === float) return short;

@@ -1,6 +1,6 @@
 /**
- * Unions in JSON. Avro's own JSON names the branch of each value but null, as in `{"string":"x"}`; people leave that out.
- * Both are read. A value is written without the name wherever reading it would find the same branch.
+ * Unions in JSON. Avro's own JSON names the branch of each value except null, as in `{"string":"x"}`; people omit the
+ * name. Both forms are read. A value is written without the name whenever reading it would find the same branch.
  */
 
 import { isFields } from "../../../core/text/exact_json.ts";
@@ -15,7 +15,7 @@ export interface Choice {
   readonly value: unknown;
 }
 
-/** The branch of a value of JSON; more than one when it fits them all, and none when it fits nowhere. */
+/** The branches that a JSON value matches: one, several, or none. */
 export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
   const names = isFields(value) ? Object.keys(value) : [];
   if (names.length === 1 && isFields(value)) {
@@ -26,7 +26,10 @@ export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
   return union.branches.flatMap((branch, index) => mayBe(branch, value) ? [{ index, value }] : []);
 }
 
-/** The branch that a value which fits none was probably meant for, so that a message can name the wrong field. */
+/**
+ * For a value that matches no branch, the branch that was probably intended, so that a message can name the invalid
+ * field.
+ */
 export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
   if (!isFields(value)) return undefined;
   const names = Object.keys(value);
@@ -39,7 +42,7 @@ export function closestChoice(union: UnionType, value: unknown): Choice | undefi
   return most < 0 ? undefined : { index: known.indexOf(most), value };
 }
 
-/** Whether a value of the branch at `index` is read as that without the name of the branch. */
+/** Whether a value of the branch at `index` is read back as that branch even without the branch name. */
 export function isPlain(union: UnionType, index: number, value: unknown): boolean {
   const [first, second] = choicesOf(union, value);
   return first !== undefined && second === undefined && first.index === index && first.value === value;
@@ -59,7 +62,7 @@ export function isAlwaysPlain(union: UnionType, index: number): boolean {
   return !isShared(branch) || union.branches.filter(isShared).length === 1;
 }
 
-/** The default of a field names no branch: the first that it fits is meant. */
+/** The default of a field names no branch: the first matching branch applies. */
 export function defaultChoice(union: UnionType, value: unknown): Choice {
   return { index: union.branches.findIndex((branch) => isValidDefault(branch, value)), value };
 }

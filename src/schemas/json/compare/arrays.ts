@@ -27,7 +27,7 @@ export function compareArrays(writer: Fields, reader: Fields, compare: Compare):
 }
 
 interface Parts {
-  /** What all items of a list must be; anything in a tuple. */
+  /** The schema for all items of a list; in a tuple it allows anything. */
   readonly items: Subschema;
   readonly tuple: Members;
   /** The schema of the items after a tuple. */
@@ -37,7 +37,7 @@ interface Parts {
 function partsOf(schema: Fields): Parts {
   const first = schema["prefixItems"] as readonly Subschema[] | undefined;
   const items = schema["items"] as Subschema | undefined ?? true;
-  // Data of a list have no such items, and yet other registries compare the keyword.
+  // A list has no such items, but other registries still compare the keyword.
   const additionalItems = first === undefined ? schema["additionalItems"] as Subschema ?? true : items;
   const named = new Map((first ?? []).map((item, index) => [`${index}`, item]));
   return {

@@ -27,7 +27,7 @@ function compareInOrder(writer: Combined, reader: Combined, compare: Compare): F
   return writer.parts.flatMap((part, index) => compare(part, reader.parts[index]!));
 }
 
-/** A single part is the same in all of them. */
+/** With a single part, all of these keywords mean the same. */
 function isSameOrWider(writer: Combined, reader: Combined): boolean {
   const [isSingle, willBeSingle] = [writer.parts.length === 1, reader.parts.length === 1];
   return writer.criterion === reader.criterion || reader.criterion === "anyOf" ||
@@ -41,7 +41,7 @@ function pairUp(
   after: readonly Subschema[],
   fits: (part: Subschema, other: Subschema) => boolean,
 ): number {
-  /** For each part of the reader the part of the writer that it is the counterpart of. */
+  /** For each part of the reader, the matching part of the writer. */
   const taken = new Map<number, number>();
   const findFor = (index: number, seen: Set<number>): boolean => {
     // Most parts have their counterpart in the same place.

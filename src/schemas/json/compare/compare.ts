@@ -11,7 +11,7 @@ import { compareNumbers, compareStrings, compareValues } from "./scalars.ts";
 import { Pairs } from "../../pairs.ts";
 import { type Shape, Shapes } from "./shapes.ts";
 
-/** How many comparisons may wait for each other before one is put off. */
+/** How deeply comparisons may nest before one is postponed. */
 const MAX_DEPTH = 200;
 
 /** Two schemas whose comparison is postponed, and the findings so far. */
@@ -29,7 +29,7 @@ export function findIncompatibilities(writer: Definitions, reader: Definitions):
 class Comparison {
   readonly #writer: Shapes;
   readonly #reader: Shapes;
-  /** The other way round, for `not`. */
+  /** The comparison in the opposite direction, for `not`. */
   #opposite: Comparison | null;
   /** The findings for each pair; empty while the pair is being compared, because schemas can contain themselves. */
   #known = new Pairs<Findings>();

@@ -1,6 +1,6 @@
 /** Explanations of the rules. */
 
-/** By the end of a rule's name; the first that fits counts. */
+/** Keyed by the suffix of a rule's name; the first match wins. */
 const DESCRIPTIONS: readonly (readonly [end: string, description: string])[] = [
   ["ADDED_TO_OPEN_CONTENT_MODEL", "the writer schema allows anything, and the reader schema does not"],
   [

@@ -5,7 +5,7 @@ import type { Fields, Subschema } from "../unify.ts";
 export interface Finding {
   /** The rule, by the name that clients know. */
   readonly rule: string;
-  /** Where, from the two schemas that were compared: steps with `/` between them. */
+  /** The location relative to the two compared schemas: steps separated by `/`. */
   readonly path: string;
 }
 
@@ -20,7 +20,7 @@ export function finding(rule: string, path = ""): Findings {
   return [{ rule, path }];
 }
 
-/** The same findings, seen from a schema in which the compared ones are at `path`. */
+/** The same findings, relative to a parent schema that has the compared schemas at `path`. */
 export function below(path: string, findings: Findings): Findings {
   return findings.map((found) => ({ ...found, path: found.path === "" ? path : `${path}/${found.path}` }));
 }
@@ -42,8 +42,8 @@ export function compareLimits(writer: Fields, reader: Fields, keywords: readonly
 }
 
 /**
- * Compares what a keyword such as `additionalProperties` allows beside all that is named: a boolean or a schema, and
- * anything when it is not there.
+ * Compares what a keyword such as `additionalProperties` allows besides the named members: a boolean or a schema; a
+ * missing keyword allows anything.
  */
 export function compareRest<Keyword extends string>(
   writer: { readonly [Name in Keyword]?: unknown },

@@ -28,7 +28,7 @@ export function compareObjects(writer: Fields, reader: Fields, compare: Compare)
 }
 
 interface Properties extends Members {
-  /** Those that have to be there. */
+  /** The required properties. */
   readonly needed: ReadonlySet<string>;
 }
 

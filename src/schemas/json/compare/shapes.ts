@@ -1,6 +1,6 @@
 /**
- * What a schema says, taken apart for comparing: one kind of limit at a time. A schema with limits of several kinds is
- * an `allOf` of schemas with one each, and a list of types an `anyOf`.
+ * Splits a schema for comparison into one kind of constraint at a time. A schema with constraints of several kinds
+ * becomes an `allOf` of schemas with one kind each, and a list of types becomes an `anyOf`.
  */
 
 import { KEYWORDS, TYPES } from "../keywords.ts";

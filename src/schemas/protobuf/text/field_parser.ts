@@ -20,7 +20,7 @@ export const SCALARS: ReadonlyMap<string, Type> = new Map(
   ),
 );
 const NO_KEYS = ["double", "float", "bytes"];
-/** One behind the highest number of a field, and of the value of an enum. */
+/** One above the highest allowed field number, and one above the highest enum value. */
 export const MAX_FIELD_END = 0x2000_0000;
 export const MAX_ENUM_END = 0x8000_0000;
 
@@ -100,7 +100,7 @@ function parseNumberAndOptions(tokens: Tokens, field: FieldDescriptorProto): voi
   setOptions(field, options);
 }
 
-/** What follows `map<`. A map is a list of messages that have a key and a value. */
+/** Parses the text after `map<`. A map is a list of messages that have a key and a value. */
 function parseMap(tokens: Tokens, field: FieldDescriptorProto, { fields, messages }: FieldPlace): void {
   const key = create(FieldDescriptorProtoSchema, { name: "key", number: 1, label: Label.OPTIONAL });
   const value = create(FieldDescriptorProtoSchema, { name: "value", number: 2, label: Label.OPTIONAL });
@@ -121,7 +121,7 @@ function parseMap(tokens: Tokens, field: FieldDescriptorProto, { fields, message
   messages.push(create(DescriptorProtoSchema, entry));
 }
 
-/** The name of the message that the entries of a map are: FooBarEntry for foo_bar. */
+/** The name of a map's entry message: FooBarEntry for foo_bar. */
 export function entryName(field: string): string {
   return `${field.replace(/(?:^|_+)([^_]?)/g, (_, first: string) => first.toUpperCase())}Entry`;
 }

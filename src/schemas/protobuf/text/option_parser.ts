@@ -8,7 +8,7 @@ import { file_google_protobuf_descriptor } from "@bufbuild/protobuf/wkt";
 
 import type { Tokens } from "./tokens.ts";
 
-/** How deep messages may lie in each other, in a schema and in the value of an option. */
+/** How deeply messages may be nested, in a schema and in the value of an option. */
 export const MAX_DEPTH = 64;
 
 /** The types of descriptors and of their options. */
@@ -48,7 +48,10 @@ export function parseOptions(tokens: Tokens): WrittenOption[] {
   return options;
 }
 
-/** Replaces the options of an element. Without any it has no message for them; a map entry stays one. */
+/**
+ * Replaces the options of an element. Without options, the element has no options message; a map entry stays a map
+ * entry.
+ */
 export function setOptions(
   element: Message & { options?: Message | undefined },
   uninterpretedOption: readonly WrittenOption[],
@@ -94,7 +97,7 @@ function parseFields(tokens: Tokens, end: string, depth: number): string {
   return fields.join(",\n");
 }
 
-/** The name of a field, with the colon behind it that messages can do without. */
+/** The name of a field and the colon after it, which is optional for messages. */
 function parseFieldName(tokens: Tokens): NamePart {
   const isExtension = tokens.accept("[");
   let name = isExtension ? tokens.path("the name of a field") : tokens.take("name", "the name of a field");
@@ -115,7 +118,7 @@ export function parseTextOptions(tokens: Tokens): WrittenOption[] {
   return options;
 }
 
-/** Each line two spaces further to the right, as the canonical text has it: blank ones, too. */
+/** Indents each line by two spaces, including blank lines, as in the canonical text. */
 export function indent(text: string): string {
   return text === "" ? "" : `${text.replace(/\n$/, "").replace(/^/gm, "  ")}\n`;
 }

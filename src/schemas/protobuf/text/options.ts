@@ -83,7 +83,7 @@ export function writeOptions(file: FileDescriptorProto, declared: Registry): voi
   }
 }
 
-/** All that can have options, from the file to the values of its enums. */
+/** All elements that can have options, from the file to the values of its enums. */
 export function* holdersIn(file: FileDescriptorProto): Iterable<Holder> {
   const scope = file.package;
   yield { scope, of: file };

@@ -86,7 +86,7 @@ class Parser {
     return options;
   }
 
-  /** The same between braces. */
+  /** Parses statements between braces. */
   #block(parse: () => void): WrittenOption[] {
     this.#tokens.expect("{");
     return this.#statements(() => this.#tokens.accept("}"), parse);
@@ -166,7 +166,7 @@ class Parser {
     message.extensionRange.push(...ranges);
   }
 
-  /** `1, 4 to 9, 20 to max`, with both ends. `limit` is one behind the highest number. */
+  /** `1, 4 to 9, 20 to max`, with both ends inclusive. `limit` is one above the highest number. */
   #ranges(limit: number): { readonly start: number; readonly end: number }[] {
     const tokens = this.#tokens;
     const ranges: { start: number; end: number }[] = [];
@@ -187,7 +187,7 @@ class Parser {
     const tokens = this.#tokens;
     if (tokens.isNextKind("number") || tokens.isNext("-")) {
       for (const { start, end } of this.#ranges("value" in type ? MAX_ENUM_END : MAX_FIELD_END)) {
-        // The end of an enum's range belongs to it, and that of a message's does not.
+        // The end of an enum's range is inclusive; the end of a message's range is exclusive.
         if ("value" in type) type.reservedRange.push(create(EnumRangeSchema, { start, end }));
         else type.reservedRange.push(create(DescriptorProto_ReservedRangeSchema, { start, end: end + 1 }));
       }
@@ -247,7 +247,7 @@ class Parser {
   }
 }
 
-/** Puts each field that is `optional` in proto3 into a oneof of its own, behind all others, as descriptors have it. */
+/** Puts each `optional` proto3 field into its own oneof, after all other oneofs, as descriptors do. */
 function addPresence(message: DescriptorProto): void {
   const taken = new Set([...message.field, ...message.oneofDecl].map(({ name }) => name));
   for (const field of message.field) {

@@ -115,7 +115,7 @@ class Printer {
     return field.proto3Optional || (isProto2 && !isInOneof(field)) ? "optional " : "";
   }
 
-  /** Extensions, those of the same message together. */
+  /** Extensions, grouped by the message that they extend. */
   #extensions(fields: readonly FieldDescriptorProto[], inline: Inline): string[] {
     const groups = new Map<string, string[]>(fields.map(({ extendee }) => [extendee, []]));
     for (const field of fields) groups.get(field.extendee)!.push(this.#field(field, inline));
@@ -126,12 +126,12 @@ class Printer {
 /** By the numbers of `SymbolVisibility`. */
 const VISIBILITIES = ["", "local ", "export "];
 
-/** Messages by name that are written where their field is. */
+/** The messages that are printed inline at their field, by name. */
 type Inline = ReadonlyMap<string, DescriptorProto>;
 
 /**
- * Groups, and the entries of maps. Clients count the messages of a message, entries of maps too: one that has other
- * messages behind it must keep its place.
+ * Groups, and the entries of maps. Clients count the nested messages of a message, including map entries, so an entry
+ * that is followed by other messages must keep its position.
  */
 function inlineMessages(
   messages: readonly DescriptorProto[],
@@ -181,7 +181,7 @@ function method(method: MethodDescriptorProto): string {
 
 function reservedLines(type: DescriptorProto | EnumDescriptorProto): string[] {
   const { reservedRange, reservedName } = type;
-  // The end of an enum's range belongs to it, and that of a message's does not.
+  // The end of an enum's range is inclusive; the end of a message's range is exclusive.
   const [limit, behind] = "value" in type ? [MAX_ENUM_END, 0] : [MAX_FIELD_END, 1];
   const numbers = reservedRange.map(({ start, end }) => rangeText(start, end - behind, limit));
   const names = reservedName.map((name) => `"${name}"`);

@@ -72,14 +72,14 @@ export class Tokens {
     return text;
   }
 
-  /** Strings that follow each other are one. */
+  /** Adjacent strings are concatenated. */
   string(wanted: string): string {
     let text = this.take("string", wanted);
     while (this.isNextKind("string")) text += this.take("string", wanted);
     return text;
   }
 
-  /** A name with dots in it, and perhaps one in front. */
+  /** A dotted name, with an optional leading dot. */
   path(wanted: string): string {
     let path = this.accept(".") ? "." : "";
     path += this.take("name", wanted);
@@ -171,7 +171,7 @@ export function escapeString(value: string): string {
   });
 }
 
-/** Bytes as the default value of a field has them. */
+/** Escapes bytes in the form of a field's default value. */
 export function escapeBytes(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("latin1").replace(/[^ -~]|["'\\]/g, inOctal);
 }

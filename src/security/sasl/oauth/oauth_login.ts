@@ -25,7 +25,7 @@ export interface TokenSettings {
 const MAX_ANSWER_BYTES = 64 * 1024;
 /** The part of its lifetime after which a token is renewed. */
 const RENEWED_AFTER = 0.8;
-/** How long the old one stays in use after an attempt that failed, in milliseconds, unless it expires. */
+/** How long the old token stays in use after a failed renewal, in milliseconds, unless it expires. */
 const RETRY_MS = 10_000;
 
 /** Null when the settings have no source of tokens. */

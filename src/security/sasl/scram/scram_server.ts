@@ -19,7 +19,7 @@ export interface ScramAccount {
   readonly credential: ScramCredential;
   /** When it expires, in Unix milliseconds; null for never. */
   readonly expiresAtMs: number | null;
-  /** Whether the account does not exist: then every proof fails, except for that of {@link peer}. */
+  /** True if the account does not exist: then every proof fails, except for that of {@link peer}. */
   readonly isMadeUp: boolean;
   /** A second valid password, with the same salt and iterations. */
   readonly peer?: ScramCredential;
@@ -31,7 +31,7 @@ export type FindAccount = (
   options: { readonly isToken: boolean },
 ) => ScramAccount | Promise<ScramAccount>;
 
-/** Characters of a nonce; Kafka's has as many bits. */
+/** The size of a nonce; Kafka's nonce has the same number of bits. */
 const NONCE_BYTES = 18;
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 

@@ -52,7 +52,7 @@ export function windowedSerde(keySerde: AnySerde): AnySerde {
   return { ...jsonSerde, inner, partitionKey: partitionKey!, beforeWriting };
 }
 
-/** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the size is not among the bytes. */
+/** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the window size is not serialized. */
 export function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed<K>> {
   const sizeMs = msOf(size, "window", 1);
   return keyWithTimes(

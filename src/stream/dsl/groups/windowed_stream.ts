@@ -167,9 +167,8 @@ export class WindowedStream<K, V> {
 
 /**
  * The records of a stream, grouped by key and session. A record between two sessions merges them: their results are
- * removed, and aggregates need a function that merges. Aggregates skip records without a key, and late ones whose
- * session ended more than the gap and its `grace` ago. Results stay in a store with a changelog until they are that
- * old.
+ * removed, and aggregates need a merge function. Aggregates skip records without a key, and late records whose session
+ * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog until they are that old.
  */
 export class SessionWindowedStream<K, V> {
   readonly #made: StreamParts;
@@ -192,7 +191,10 @@ export class SessionWindowedStream<K, V> {
     return this.#aggregate("reduce", { initial: null, add: reducer, merge: reducer }, options);
   }
 
-  /** As {@link reduce}, with a function that makes the first value, and `merger` for those of two sessions. */
+  /**
+   * As {@link reduce}, with a function that makes the first value, and `merger` to combine the aggregates of two
+   * sessions.
+   */
   aggregate<A>(
     initializer: () => A,
     aggregator: (aggregate: A, value: V, key: K) => A,

@@ -11,8 +11,8 @@ export interface WindowOptions {
   /** How long after its end a window accepts late records; 0 when left out. */
   readonly grace?: Duration;
   /**
-   * Whether each change of a window is a result, as by default, or only its final value. That is lost, as in Kafka
-   * Streams, when time moves on by more than the window and its grace at once: `suppress(untilWindowCloses())` keeps it.
+   * Whether a window emits each change (the default) or only its final value. As in Kafka Streams, the final value is
+   * lost when time jumps by more than the window plus its grace; `suppress(untilWindowCloses())` keeps it.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -27,7 +27,7 @@ export interface TimeWindows extends Window {
   readonly kind: "time";
   readonly sizeMs: number;
   readonly advanceMs: number;
-  /** When the first one begins. */
+  /** The start of the first window. */
   readonly startMs: number;
 }
 

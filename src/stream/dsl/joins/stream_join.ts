@@ -16,7 +16,7 @@ import { type Duration, msOf } from "../groups/windows.ts";
 
 /** How near in time two records must be to be joined. */
 export interface JoinWindows {
-  /** The difference of their timestamps may be up to this. */
+  /** The maximum difference between their timestamps. */
   readonly within: Duration;
   /** How much earlier the other record may be, if that is not `within`. */
   readonly before?: Duration;
@@ -38,7 +38,7 @@ interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> 
   readonly name: string;
   readonly keySerde: AnySerde;
   readonly retentionMs: number;
-  /** Whether records without a partner are passed on when none can come any more. */
+  /** Whether records without a partner are passed on once no partner can arrive any more. */
   readonly isOuter: boolean;
 }
 
@@ -83,7 +83,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
   const common = {
     // A stream with changed keys is repartitioned to match the other one.
     keySerde: (one.isRekeyed && !two.isRekeyed ? two : one).keySerde,
-    // Records of the same time meet even in a window without length.
+    // Records with the same timestamp are joined even in a window of length 0.
     retentionMs: Math.max(1, beforeMs + afterMs + graceMs),
   };
   const left = sideOf(one, {

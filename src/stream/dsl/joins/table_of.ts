@@ -28,7 +28,7 @@ interface Stored {
   readonly source?: TopicName;
 }
 
-/** The store of an operator, with the name that the program has chosen or one made of the operator's. */
+/** The store of an operator, with the name that the program has chosen or a name derived from the operator's. */
 export function storeFor(
   made: Pick<Parts, "program" | "label" | "keySerde" | "valueSerde">,
   kind: string,
@@ -47,7 +47,7 @@ export function storeFor(
 interface KeyedAggregate {
   readonly kind: string;
   readonly options: AnyOptions;
-  /** Whether its results have the type of the aggregated values, and so their serde. */
+  /** Whether the results have the type of the aggregated values, and so use the same serde. */
   readonly isOfValues: boolean;
   readonly code: object;
   readonly make: (state: TableState) => MakeStep;
@@ -83,7 +83,7 @@ export interface TableOptions extends AnyOptions {
 /** The last value of each key of a stream. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
-  // Takes a name in any case: whether rows are looked up must not change the names of other stores.
+  // Always reserves a name: whether rows are looked up must not change the names of other stores.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;

@@ -62,7 +62,7 @@ export class Commits {
     if (this.#nowMs() >= this.#purgeDueMs) this.#purge();
   }
 
-  /** The stores have exactly what is committed now. */
+  /** The stores now hold exactly the committed state. */
   async #checkpoint({ local, subtopology, task: { partition } }: RunningTask): Promise<void> {
     for (const { changelog: { topic } } of subtopology.stores) {
       const end = this.#parts.writer.endOf({ topic, partition });

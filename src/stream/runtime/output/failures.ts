@@ -32,18 +32,18 @@ const refusals: readonly number[] = [
   ErrorCode.INVALID_TIMESTAMP,
 ];
 
-/** Adds to a broker's refusal the `records` whose results were not committed; returns other errors as they are. */
+/** Adds the `records` whose results were not committed to a broker's rejection; returns other errors unchanged. */
 export function withRecords(error: unknown, records: readonly string[]): unknown {
   if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
   return new StuckError(`a result of ${records.join(" or ")} was rejected: ${error.message}`);
 }
 
-/** The most characters of a message or a stack in a header. */
+/** The maximum length of a message or a stack in a header, in characters. */
 const MAX_TEXT_LENGTH = 8_192;
 
 /**
- * The record as it came, with the reason in headers that Kafka Streams uses (KIP-1034). Where that does not `fit`, it
- * lacks the stack, then its value, then its key and own headers; the header `omitted` says so.
+ * The original record, with the reason in the headers that Kafka Streams uses (KIP-1034). If the result does not `fit`,
+ * this drops the stack, then the value, then the key and the original headers; the header `omitted` reports that.
  */
 export function deadLetter(
   { topic, record, error }: Failure,

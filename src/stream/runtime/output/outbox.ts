@@ -25,7 +25,9 @@ export class Outbox {
     this.#writer = writer;
   }
 
-  /** Sends a record. Its bytes may change after the call. Throws the errors of its partitioner, where it can. */
+  /**
+   * Sends a record. Its bytes may change after the call. Throws the errors of the record's partitioner, where possible.
+   */
   send(topic: string, given: SinkRecord): void {
     const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;
     const record = isKnown
@@ -44,7 +46,10 @@ export class Outbox {
     this.#sending.catch(() => {});
   }
 
-  /** Null when the producer accepts more records; otherwise wait for it. Rejects when a topic is not available. */
+  /**
+   * Null when the producer accepts more records; otherwise a promise to wait for. Rejects when a topic is not
+   * available.
+   */
   get busy(): Promise<void> | null {
     return this.#sending;
   }

@@ -25,7 +25,7 @@ export interface Writer {
   send(topic: string, record: ProducerRecord): Promise<void> | undefined;
   /** Resolves when all records are stored and the offsets are committed. */
   commit(offsets: readonly OffsetToCommit[]): Promise<void>;
-  /** The offset behind the last record that a broker has acknowledged; -1 when unknown. */
+  /** The offset after the last record that a broker has acknowledged; -1 when unknown. */
   endOf(place: TopicPartition): number;
   /** The transaction timeout that the brokers have accepted, in milliseconds; Infinity without transactions. */
   readonly timeoutMs: number;

@@ -1,4 +1,6 @@
-/** What an application remembers of itself, in a topic of its own: its stores, its topics, and how it writes keys. */
+/**
+ * The state that an application records about itself in its own topic: its stores, its topics, and how it writes keys.
+ */
 
 import { createMissingTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -19,7 +21,7 @@ export const applicationTopic = (applicationId: string) => `${applicationId}-slu
 
 export interface Remembered {
   readonly stores: readonly KnownStore[];
-  /** All internal topics that it has ever had. */
+  /** All internal topics that the application has ever had. */
   readonly topics: readonly string[];
   readonly sortsKeys: boolean;
   /** The start offsets of trimmed changelogs whose loss was accepted, by partition. */
@@ -70,7 +72,7 @@ export class Application {
   /** The record to write once the program runs; null when there is nothing new. */
   #next: Remembered | null = null;
 
-  /** With `isAccepted`, the checks warn where they would refuse a loss of state. */
+  /** With `isAccepted`, the checks warn of a loss of state instead of rejecting it. */
   constructor(cluster: Cluster, topology: Topology, { isAccepted }: { readonly isAccepted: boolean }) {
     this.#isAccepted = isAccepted;
     this.#cluster = cluster;
@@ -78,15 +80,15 @@ export class Application {
   }
 
   /**
-   * Compares the program with what the application remembers, before its topics are created. Warns of stores that begin
-   * or end, and throws {@link UsageError} where state would be lost or misread.
+   * Compares the program with the application's record, before its topics are created. Warns of added and removed
+   * stores, and throws {@link UsageError} where state would be lost or misread.
    */
   async check(): Promise<void> {
     const { applicationId, keyForm } = this.#topology;
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
     const stores = knownStores(this.#topology);
-    // Looked at first: a new application writes its record before it creates these.
+    // These topics are checked first: a new application writes its record before it creates them.
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
@@ -168,7 +170,7 @@ export class Application {
     }
   }
 
-  /** Resolves with the starts of the trimmed ones. */
+  /** Resolves with the start offsets of the trimmed changelogs. */
   async #checkChangelogs(
     existing: readonly string[],
     former: Remembered | null,

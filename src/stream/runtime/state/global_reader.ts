@@ -25,7 +25,7 @@ export class GlobalReader {
   readonly #cluster: Cluster;
   readonly #fetcher: Fetcher;
   readonly #options: GlobalReaderOptions;
-  /** The end offsets that the first read must reach, by partition, without those that are reached. */
+  /** The end offsets that the first read has yet to reach, by partition. */
   readonly #missing = new Map<string, number>();
   /** How many partitions of each topic are read. */
   readonly #counts = new Map<string, number>();
@@ -38,7 +38,7 @@ export class GlobalReader {
     this.#options = options;
     this.#fetcher = new Fetcher(this.#cluster, {
       isolation: "read_committed",
-      // The tables would keep rows that the topic no longer has: the next session reads it into new ones.
+      // The tables would keep rows that the topic no longer has: the next session reads the topic into new tables.
       onReset: (place, from) => {
         throw new BrokerError(
           `read ${keyOf(place)}`,
@@ -49,7 +49,7 @@ export class GlobalReader {
     });
   }
 
-  /** Resolves when the tables have all records that were committed before the call, or when it is closed. */
+  /** Resolves when the tables have all records that were committed before the call, or when the reader is closed. */
   async begin(globalTables: readonly GlobalTable[]): Promise<void> {
     for (const topic of new Set(globalTables.map(({ topic }) => topic))) {
       await this.#readNew(topic, await this.#cluster.topic(topic));
@@ -57,7 +57,7 @@ export class GlobalReader {
     while (this.#missing.size > 0 && await this.#readOnce());
   }
 
-  /** Reads later records, also in new partitions; resolves when it is closed. */
+  /** Reads later records, also in new partitions; resolves when the reader is closed. */
   async follow(): Promise<void> {
     this.#setTimer();
     while (await this.#readOnce());
@@ -100,7 +100,7 @@ export class GlobalReader {
     }
   }
 
-  /** False once it is closed. */
+  /** Returns false once the reader is closed. */
   async #readOnce(): Promise<boolean> {
     const fetched = await this.#fetcher.next();
     if (fetched === null) return false;

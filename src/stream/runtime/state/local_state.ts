@@ -1,6 +1,6 @@
 /**
- * The stores of a task in this instance, and how far they have its changelogs. On disk they are a copy of what was
- * committed: changes count there with a checkpoint only, and a checkpoint follows a commit.
+ * The stores of a task in this instance, and their positions in its changelogs. On disk they are a copy of the
+ * committed state: changes take effect there only with a checkpoint, and a checkpoint follows a commit.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -14,16 +14,16 @@ import type { StateDirectory } from "./state_directory.ts";
 import type { TopicLimits } from "../topics/topic_limits.ts";
 import { heldSubtopologies } from "../topics/upstream.ts";
 
-/** The least time between checkpoints, in milliseconds. */
+/** The minimum time between checkpoints, in milliseconds. */
 const CHECKPOINT_INTERVAL_MS = 2_000;
-/** The time between checkpoints is also so many times what the last one took. */
+/** The time between checkpoints is also at least this multiple of the last checkpoint's duration. */
 const CHECKPOINT_SPACING = 20;
-/** Changes when the rows in a database get another form: old ones are then built again. */
+/** Changes when the format of the rows in a database changes: old databases are then rebuilt. */
 const FORMAT = 1;
 const SUMMARY_TABLE = "summary";
 const SUMMARY_KEY = encodeUtf8("summary");
 
-/** What all tasks and standby copies of a session share. */
+/** Shared by all tasks and standby copies of a session. */
 export interface StateParts {
   readonly cluster: Cluster;
   readonly topology: Topology;
@@ -43,7 +43,7 @@ interface Checkpoint extends StateSummary {
 
 export class LocalState {
   readonly state: TaskState;
-  /** The next offsets of the changelogs, by topic; missing for those of which the stores have nothing yet. */
+  /** The next offsets of the changelogs, by topic; missing for changelogs from which the stores have no records yet. */
   readonly positions = new Map<string, number>();
   readonly #parts: StateParts;
   readonly #subtopology: Subtopology;
@@ -67,7 +67,7 @@ export class LocalState {
     });
   }
 
-  /** Takes the last checkpoint, if it can be used. Called before the stores get a record. */
+  /** Loads the last checkpoint, if it is usable. Called before the stores get a record. */
   open(): Promise<void> {
     return this.#opening ??= this.#open().catch((error) => {
       this.#opening = null;
@@ -80,7 +80,7 @@ export class LocalState {
     this.#disk?.summaries.get(SUMMARY_KEY);
   }
 
-  /** Writes a checkpoint if one is due. The stores must have exactly what {@link positions} say. */
+  /** Writes a checkpoint if one is due. The stores must match {@link positions} exactly. */
   async checkpoint({ isForced = false }: { readonly isForced?: boolean } = {}): Promise<void> {
     const { clock } = this.#parts.cluster.options;
     const startMs = clock.monotonicMs();
@@ -125,7 +125,7 @@ export class LocalState {
     this.#dueMs = cluster.options.clock.monotonicMs() + CHECKPOINT_INTERVAL_MS;
   }
 
-  /** A topic gets a new id when it is created again, and has another one in each cluster. */
+  /** A topic gets a new id when it is recreated, and has a different id in each cluster. */
   async #identity(): Promise<string> {
     const stores: unknown[] = [];
     for (const { name, spec, changelog } of this.#subtopology.stores) {

@@ -23,7 +23,7 @@ import type { RunningTask } from "../running_task.ts";
 
 const POLL_MS = 5_000;
 const RETRY_MS = 1_000;
-/** The most characters of the rows in one response: with three bytes each they still fit into a record. */
+/** The maximum length of the rows in one response, in characters: at three bytes each they still fit into a record. */
 const MAX_RESPONSE_LENGTH = 300_000;
 
 /** Responses have rows of stores, and nobody reads them later. */
@@ -41,7 +41,7 @@ interface QueryParts {
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null>;
 }
 
-/** Creates the topic of queries; false when the user may not. */
+/** Creates the topic of queries; false when the user lacks the permission. */
 export async function prepareQueries(cluster: Cluster, applicationId: string): Promise<boolean> {
   const name = queriesTopic(applicationId);
   try {
@@ -94,7 +94,7 @@ export class QueryServer {
     if (!await prepareQueries(this.#cluster, applicationId)) return;
     const channel = await QueryChannel.open(this.#cluster, applicationId);
     while (!this.#isClosed) {
-      // A client that has waited has asked several times.
+      // A client that has waited has sent its query several times.
       for (const [key, query] of new Map(await channel.receive("request/", POLL_MS))) {
         const response = await this.#parts.readCommitted((tasks, globals) =>
           this.#respond(query as StoreQuery, tasks, globals)
@@ -139,7 +139,7 @@ export class QueryServer {
   }
 }
 
-/** Text stands for itself where it is no JSON of another type, or where the keys are text. */
+/** Text is taken literally when the keys are text, or when it is not JSON of another type. */
 const keyOfJson: KeyOfText = (text, keys) => {
   if (keys.isText) return text;
   try {

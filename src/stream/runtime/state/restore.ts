@@ -23,7 +23,7 @@ export interface RestoreOptions {
 
 type Restored = Pick<LocalState, "positions" | "checkpoint"> & { readonly state: Pick<TaskState, "restore"> };
 
-/** Restores one store after the other, from where each is; resolves with the number of records. */
+/** Restores one store after the other, each from its current position; resolves with the number of records. */
 export async function restoreStores(
   cluster: Cluster,
   local: Restored,

@@ -46,7 +46,7 @@ const positionOf = ({ copy, topic }: Changelog) => copy.local.positions.get(topi
 
 interface StandbysParts extends StateParts {
   readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
-  /** Called when the copies are up to date whose tasks are to move here. */
+  /** Called when the copies of the tasks that will move here are up to date. */
   readonly onReady: () => void;
 }
 
@@ -156,7 +156,7 @@ export class Standbys {
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
-      // An end before the position means lost records, or an open transaction: a fetch shows which.
+      // An end offset before the position means lost records or an open transaction; a fetch shows which.
       if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
@@ -236,7 +236,7 @@ export class Standbys {
     }
   }
 
-  /** A copy whose database fails is given up; the next round tries again after other errors. */
+  /** Drops a copy whose database has failed. After other errors, the next round retries. */
   #onError(copy: Following, error: unknown): void {
     if (!(error instanceof DatabaseError)) throw error;
     if (this.#copies.get(copy.name) === copy) this.#refuse(copy, error.message);
@@ -273,7 +273,7 @@ export class Standbys {
     return copy !== undefined && (lagOf(copy) ?? Infinity) <= ACCEPTABLE_LAG;
   }
 
-  /** Asks for a rebalance when the copies of moving tasks are up to date and the leader does not know it yet. */
+  /** Requests a rebalance when the copies of moving tasks are up to date and the leader does not know that yet. */
   #tellReady(): void {
     const moving = this.#plan.moving.filter((name) => !this.#refused.has(name));
     const isKnown = moving.every((name) => this.#reported.has(name));

@@ -19,7 +19,10 @@ export async function hasPositions(cluster: Cluster, groupId: string): Promise<b
   return offsets.length > 0;
 }
 
-/** The `unknown` topics that were deleted. Without positions there are none: a first start may not have created them. */
+/**
+ * The `unknown` topics that were deleted. Empty without committed offsets: a first start may not have created the
+ * topics.
+ */
 export async function lostTopics(
   cluster: Cluster,
   groupId: string,

@@ -8,7 +8,7 @@ import type { Logger } from "../../../core/logger.ts";
 import { type Database, DatabaseError, type OpenDatabase } from "../../../platform/database.ts";
 import { type DirectoryLock, type Disk, DiskError } from "../../../platform/disk.ts";
 
-/** The most instances of one application that share a root. */
+/** The maximum number of instances of one application that share a root. */
 const MAX_INSTANCES = 1_000;
 /** The directories that an instance makes. No others are removed. */
 const OWN_NAME = /^(\d+_\d+|global)$/;
@@ -72,8 +72,8 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the database of a task, once its last user has closed it. `problemOf` says why its content cannot be used, or
-   * null. A database with a problem or with damage is replaced by an empty one. Closing it never rejects.
+   * Opens the database of a task, once its last user has closed it. `problemOf` returns why its content is unusable, or
+   * null. An unusable or corrupt database is replaced by an empty one. Closing the database never rejects.
    */
   async open(name: string, problemOf: (database: Database) => Promise<string | null>): Promise<Database> {
     const before = this.#inUse.get(name);

@@ -1,6 +1,6 @@
 /**
- * Fills the store of a table from its topic, as far as the task has read that. A store needs this when the program
- * begins to look rows up, and when it comes from a release whose tables had no changelog.
+ * Fills the store of a table from its topic, up to the task's position in that topic. A store needs this when the
+ * program begins to look rows up, and when the store comes from a release whose tables had no changelog.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -62,7 +62,7 @@ export class TableFill {
     logged.ms = Math.min(fetched.nextOffset, end);
   }
 
-  /** Notes before a commit that the changelogs have all that the task has read. */
+  /** Records, before a commit, that the changelogs have everything that the task has read. */
   onFlush(): void {
     if (this.#isDone) { for (const { input, logged } of this.#tables) logged.ms = input.offset; }
   }

@@ -39,8 +39,8 @@ function changelogConfigs({ retentionMs, historyMs }: Changelog): Configs {
 }
 
 /**
- * Creates what is missing, and resolves with the number of partitions of all sources. Throws `UsageError` when a source
- * is missing or a topic that exists does not fit the program. `checkMissing` may refuse before anything is created.
+ * Creates the missing topics, and resolves with the partition counts of all sources. Throws `UsageError` when a source
+ * is missing or an existing topic does not fit the program. `checkMissing` may reject before anything is created.
  */
 export async function prepareTopics(
   cluster: Cluster,
@@ -73,7 +73,7 @@ export async function prepareTopics(
   return counts;
 }
 
-/** Internal topics must take records as large as the program's other topics do. */
+/** Internal topics must accept records as large as the program's other topics do. */
 async function withSizeOfSources(
   cluster: Cluster,
   topology: Topology,
@@ -107,7 +107,7 @@ async function countExisting(cluster: Cluster, topology: Topology): Promise<Part
   return counts;
 }
 
-/** Other instances may create the same at the same time. */
+/** Other instances may create the same topics at the same time. */
 async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   if (topics.length === 0) return;
   await createMissingTopics(cluster, topics);

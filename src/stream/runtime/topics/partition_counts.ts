@@ -13,9 +13,9 @@ export function taskCount({ sources }: Subtopology, counts: PartitionCounts): nu
 }
 
 /**
- * The counts of all sources. `existing` has those of the topics that exist; a repartition topic without a count gets
- * that of the topics it is joined with, or of the sources it is made from. Throws `UsageError` when topics that are
- * joined differ.
+ * The partition counts of all sources. `existing` has the counts of existing topics. A repartition topic without a
+ * count gets the count of the topics that it is joined with, or of the sources that it is made from. Throws
+ * `UsageError` when joined topics differ.
  */
 export function countPartitions(topology: Topology, existing: PartitionCounts): PartitionCounts {
   const { subtopologies } = topology;

@@ -1,6 +1,6 @@
 /**
- * Warns when topics that are joined were partitioned by different hashes: equal keys are then in different tasks, and
- * never meet. Clients differ in their default, and only the records tell which one a producer has used.
+ * Warns when joined topics were partitioned by different hashes: equal keys are then in different tasks, and are never
+ * joined. Clients differ in their default hash, and only the records show which hash a producer has used.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -32,7 +32,7 @@ interface Examined {
 
 export class Partitioners {
   readonly #cluster: Cluster;
-  /** The topics that are joined, without those that were warned of. */
+  /** The joined topics, except those already reported in a warning. */
   #groups: readonly (readonly string[])[];
   readonly #topics = new Map<string, Examined>();
 

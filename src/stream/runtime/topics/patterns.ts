@@ -1,4 +1,4 @@
-/** Finds the topics that the patterns of a program stand for. */
+/** Finds the topics that match the patterns of a program. */
 
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -9,7 +9,10 @@ import type { StreamOptions } from "../options.ts";
 export const hasPatterns = ({ subtopologies }: Topology) =>
   subtopologies.some(({ patterns }) => patterns.length > 0);
 
-/** The topology with the topics that match now among its sources. Throws {@link UsageError} when a pattern has none. */
+/**
+ * The topology with the currently matching topics added to its sources. Throws {@link UsageError} when a pattern
+ * matches no topic.
+ */
 export async function withMatchingTopics(cluster: Cluster, options: StreamOptions): Promise<Topology> {
   const { topology, deadLetterTopic, lateTopic } = options;
   if (!hasPatterns(topology)) return topology;

@@ -1,4 +1,4 @@
-/** What the topics of a program accept. A broker refuses whole batches, so a task checks each record before. */
+/** The limits of a program's topics. A broker rejects whole batches, so a task checks each record first. */
 
 import { brokerConfigValue, topicConfigValues } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -9,9 +9,9 @@ import type { SinkRecord } from "../../records.ts";
 
 /** Without `max.request.size`, topics decide how large a record may be, up to this. */
 export const MAX_RECORD_BYTES = 104_857_600;
-/** What a batch with one record takes besides what `recordBytes` counts, at most. */
+/** The maximum overhead of a batch with one record, beyond the bytes that `recordBytes` counts. */
 const BATCH_BYTES = 61;
-/** The same besides the key and the value of a row. */
+/** The maximum overhead beyond the key and the value of a row. */
 const ROW_BYTES = 128;
 const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
 

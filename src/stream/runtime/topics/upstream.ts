@@ -1,4 +1,4 @@
-/** Which subtopologies write the repartition topics of which others, and so hold their time back. */
+/** Finds the subtopologies that write the repartition topics of others, and so hold back their time. */
 
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 
@@ -14,17 +14,20 @@ function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<
   return found;
 }
 
-/** The subtopologies whose time one follows. Those of a cycle, as in a foreign-key join, would wait for each other. */
+/**
+ * The subtopologies whose time this subtopology follows. Those in a cycle, as in a foreign-key join, would wait for
+ * each other.
+ */
 export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtopology[] {
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));
 }
 
-/** Whether stream time decides something in a subtopology. */
+/** Whether anything in a subtopology depends on stream time. */
 export function usesTime({ stores, nodes }: Subtopology): boolean {
   return stores.some(({ spec }) => spec.isTimed) || nodes.some(({ hasTimers }) => hasTimers);
 }
 
-/** The subtopologies whose time follows others: those that use time behind a repartition, and those before them. */
+/** The subtopologies whose time follows others: those that use time after a repartition, and those upstream of them. */
 export function heldSubtopologies(topology: Topology): ReadonlySet<Subtopology> {
   const concerned = topology.subtopologies.filter(usesTime).flatMap((
     one,

@@ -1,7 +1,7 @@
 /**
- * Joins the rows of a table with rows of another one that they name (KIP-213). Each row on the left subscribes to the row
- * that it names, and is answered now and whenever that one changes. The hash of its value tells whether an answer is
- * outdated: what the row names may have changed meanwhile.
+ * Joins the rows of a table with the rows that they reference in another table (KIP-213). Each left row subscribes to
+ * the row that it references, and gets a response at once and whenever that row changes. The hash of the left value
+ * shows whether a response is stale: the reference may have changed meanwhile.
  */
 
 import { changeStep, type View } from "../../dsl/parts.ts";
@@ -19,7 +19,7 @@ import { madeBefore, passMade } from "../tables.ts";
 export interface ForeignKeyJoin {
   readonly foreignKeyOf: (value: unknown, key: unknown) => unknown;
   readonly join: Joiner;
-  /** Whether rows that name no row go on, too. */
+  /** Whether rows that reference no row are passed on, too. */
   readonly isLeft: boolean;
 }
 
@@ -32,7 +32,7 @@ type SubscriptionStoreSpec = StoreSpec<SubscriptionStore>;
 
 const hashOf = (value: unknown, serde: AnySerde) => value === null ? "" : murmur3(serde.serialize(value, ""));
 
-/** Makes subscriptions, whose key is the foreign key, of the changes on the left. */
+/** Turns the changes of the left table into subscriptions, keyed by the foreign key. */
 export const subscribing =
   ({ foreignKeyOf, isLeft }: ForeignKeyJoin, { foreignKeySerde, valueSerde }: SubscribingSerdes): MakeStep =>
   (task, next) => {
@@ -53,7 +53,7 @@ export const subscribing =
     });
   };
 
-/** Keeps subscriptions, and answers them with the row that they name. */
+/** Stores subscriptions, and responds to each with the row that it references. */
 export const answeringSubscriptions =
   (store: SubscriptionStoreSpec, view: View): MakeStep => (task, next) => {
     const subscriptions = task.store(store);
@@ -69,7 +69,7 @@ export const answeringSubscriptions =
     };
   };
 
-/** Answers all subscriptions to a row on the right when it changes. */
+/** Responds to all subscriptions to a right row when that row changes. */
 export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (task, next) => {
   const subscriptions = task.store(store);
   const each = task.guarded(next);
@@ -81,7 +81,7 @@ export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (tas
   });
 };
 
-/** Joins answers with the row that they are for, unless they are outdated. */
+/** Joins each response with the row that it is for, unless the response is stale. */
 export const joiningAnswers =
   (view: View, { join, isLeft }: ForeignKeyJoin, valueSerde: AnySerde): MakeStep => (task, next) => {
     const look = view.open(task);

@@ -36,7 +36,7 @@ interface Unmatched {
   readonly row: TimeRow<unknown[]>;
 }
 
-/** The records without a match by time; of one time, those of the right side first. */
+/** The unmatched records in time order; for equal times, the right side comes first. */
 function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatched> {
   const [right, left] = [join.right, join.left].map((side) => {
     const rows = side.unmatched && task.store(side.unmatched);
@@ -59,9 +59,9 @@ function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatch
 }
 
 /**
- * Passes on the records that can get no match any more. The search ends after the first record of each side that must
- * still wait. The next search is due when the time of that record is over, as in Kafka Streams: this saves searches,
- * and some records are a little later.
+ * Passes on the records that can no longer get a match. The search ends after the first record of each side that must
+ * still wait. The next search is due when that record's time is over, as in Kafka Streams: this saves searches, and
+ * delays some records a little.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {
   const due = task.mark(`${join.left.store.name}.due`);
@@ -82,7 +82,7 @@ function releasing(join: StreamJoin, task: TaskParts, next: Step) {
   };
 }
 
-/** Passes on all records that can get no match any more, when the time has gone on without a record. */
+/** Passes on all records that can no longer get a match, when the time has advanced without a record. */
 function releaseAll(join: StreamJoin, task: TaskParts, { nowMs, next }: { nowMs: number; next: Step }): void {
   for (const side of [join.right, join.left]) {
     if (side.unmatched === null) continue;
@@ -98,7 +98,7 @@ function passOn({ side, rows, key, row }: Unmatched, next: Step): void {
   for (const value of row.value) next(key, pairOf(side, value, null), row.time, []);
 }
 
-/** The values of two records, those of the left side first. */
+/** The values of two records, the left side's value first. */
 function pairOf(side: JoinSide, value: unknown, partner: unknown): readonly [unknown, unknown] {
   return side.isLeft ? [value, partner] : [partner, value];
 }

@@ -10,7 +10,7 @@ import { madeBefore, passMade, type TableState } from "../tables.ts";
 
 export interface StreamTableJoin {
   readonly join: Joiner;
-  /** Whether records without a row go on, too. */
+  /** Whether records without a matching row are passed on, too. */
   readonly isLeft: boolean;
   /** Which row belongs to a record. */
   readonly keyOf: (value: unknown, key: unknown) => unknown;

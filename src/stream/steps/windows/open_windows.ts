@@ -11,7 +11,10 @@ import type { TaskParts } from "../../task/task_parts.ts";
 export interface WindowState {
   readonly store: StoreSpec<TimeStore<unknown, unknown>>;
   readonly sendsPrevious: boolean;
-  /** Names the stream, when several share the windows: each has a stream time, by which its records are late. */
+  /**
+   * Identifies the stream when several share the windows: each has its own stream time, which decides whether its
+   * records are late.
+   */
   readonly member?: number;
 }
 

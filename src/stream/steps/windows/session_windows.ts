@@ -1,4 +1,4 @@
-/** Aggregates over sessions: a record begins one, makes one longer, or joins those around it. */
+/** Aggregates over sessions: a record begins a session, extends one, or merges the sessions around it. */
 
 import type { SessionWindows } from "../../dsl/groups/windows.ts";
 import type { MakeStep } from "../../graph/node.ts";
@@ -8,7 +8,7 @@ import { adderOf, type Aggregation, checkedAggregate } from "../aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 
 export interface SessionAggregation extends Aggregation {
-  /** Makes one aggregate of those of two sessions. */
+  /** Merges the aggregates of two sessions. */
   // deno-lint-ignore no-explicit-any -- The type is that of the aggregate.
   readonly merge: (one: any, other: any, key: any) => unknown;
 }
@@ -46,7 +46,7 @@ export const aggregatingSessions = (
       end = Math.max(end, session.time);
     }
     if (end >= closedMs) {
-      // A record in the only session that it meets, and that has its moment already, changes no window.
+      // No window changes when the record meets only one session, and that session already covers its timestamp.
       for (const session of start === end ? [] : merged) {
         rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
         if (onClose) continue;

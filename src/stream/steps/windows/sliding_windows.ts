@@ -20,13 +20,13 @@ interface Incoming {
   readonly headers: readonly Header[];
 }
 
-/** What a record does with the windows of its key. */
+/** Applies a record to the windows of its key. */
 interface Writer {
   readonly rows: TimeStore<unknown, unknown>;
   readonly differenceMs: number;
   /** Stores a window, and passes the change on. */
   store(record: Incoming, start: number, now: Timed<unknown>): void;
-  /** Adds the record to what a window has, null for nothing, unless the window is closed. */
+  /** Adds the record to a window's aggregate, which is null for an empty window, unless the window is closed. */
   add(record: Incoming, start: number, former: Timed<unknown>): void;
 }
 
@@ -56,7 +56,7 @@ function take({ rows, differenceMs, add, store }: Writer, record: Incoming): voi
   const around = known.filter(({ time }) => time >= left && time <= timestamp);
   for (const window of around) add(record, window.time, window);
   const hasLeft = around.at(-1)?.time === left;
-  // Another record of the same time has made all windows that this one needs.
+  // Another record with the same timestamp has created all the windows that this record needs.
   if (hasLeft && around.at(-1)!.timestamp >= timestamp) return;
   const before = hasLeft ? around.at(-1)! : known.find(({ time }) => time < left) ?? null;
   if (before !== null) {

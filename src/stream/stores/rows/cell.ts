@@ -1,6 +1,6 @@
 /**
- * How stores hold values. Programs may change an object after they have stored it, so values are held as they are
- * written, and parsed for each reader.
+ * How stores hold values. Programs may change an object after they have stored it, so values are held serialized, and
+ * parsed for each reader.
  */
 
 import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";

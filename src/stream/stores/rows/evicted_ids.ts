@@ -1,6 +1,6 @@
 /**
  * A Bloom filter of the rows that caches have evicted, so that a new key needs no look-up on disk. Its size is fixed:
- * with too many rows it only stops to help.
+ * with too many rows it just stops helping.
  */
 
 export class EvictedIds {
@@ -12,7 +12,7 @@ export class EvictedIds {
     this.#wordCount = Math.max(1, Math.floor(sizeBytes / 4));
   }
 
-  /** A number that tells the ids of one table from those of others. */
+  /** A number that distinguishes the ids of one table from those of other tables. */
   newOwner(): number {
     return ++this.#lastOwner;
   }

@@ -1,6 +1,6 @@
 /**
- * Keys of stores as text with a character for each byte: a map finds it, its order is that of the bytes, and it turns
- * back into them.
+ * Keys of stores as text with one character per byte. Such text works as a map key, sorts like the bytes, and converts
+ * back to them.
  */
 
 import { encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
@@ -9,7 +9,7 @@ import type { KeyForm } from "../../serdes/key_form.ts";
 import { type AnySerde, isOfJson, keyInForm, textSerde } from "../../serdes/serde.ts";
 import { roomFor } from "../../serdes/small_bytes.ts";
 
-/** The most arguments of one call. */
+/** The maximum number of arguments in one call. */
 const PIECE_BYTES = 4_096;
 const [OPENING_BRACKET, OPENING_BRACE] = [0x5b, 0x7b];
 
@@ -27,7 +27,7 @@ export function idOfBytes(bytes: Uint8Array): string {
   return id;
 }
 
-/** The bytes of an id, with room for `more` behind them. */
+/** The bytes of an id, with room for `more` bytes after them. */
 export function bytesOfId(id: string, more = 0): Uint8Array {
   const bytes = roomFor(id.length + more);
   for (let index = 0; index < id.length; index++) bytes[index] = id.charCodeAt(index);
@@ -62,10 +62,13 @@ export class KeyCodec<K> {
     return this.#last.id;
   }
 
-  /** The id of a key in a changelog. Throws when it has a window, as keys in the changelog of another program may. */
+  /**
+   * The id of a key in a changelog. Throws when the key has a window, as keys in the changelog of another program may
+   * have.
+   */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;
-    // A time behind the key begins with a zero, which is rare elsewhere.
+    // A timestamp after the key begins with a zero byte, which is rare elsewhere.
     if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
     // The topic of a table has its keys as their producers wrote them.
     const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);

@@ -3,7 +3,7 @@
 import { TaskError } from "../../task/task_error.ts";
 import { EvictedIds } from "./evicted_ids.ts";
 
-/** A store needs more memory than all stores may take; the task ends, because it would lose rows. */
+/** A store needs more memory than the limit for all stores allows. The task ends, because it would lose rows. */
 export class StateMemoryError extends TaskError {
   override readonly name = "StateMemoryError";
 }
@@ -12,7 +12,7 @@ export const DEFAULT_LIMIT_BYTES = 536_870_912;
 /** The process grows by several times this, because the runtime collects garbage late. */
 export const DEFAULT_CACHE_BYTES = 6_291_456;
 
-/** The rows of a table on disk that are in memory. */
+/** The cached rows of a table on disk. */
 interface Cache {
   readonly usedBytes: number;
   evict(): void;
@@ -43,7 +43,7 @@ export class StateMemory {
     }
   }
 
-  /** Takes `bytes` for a store in memory, or gives them back when they are below zero. */
+  /** Reserves `bytes` for an in-memory store, or releases them when the number is negative. */
   take(bytes: number, store: string): void {
     while (bytes > 0 && this.usedBytes + bytes > this.limitBytes) {
       if (this.onFull()) continue;

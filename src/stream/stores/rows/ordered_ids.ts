@@ -9,7 +9,7 @@ export const AFTER_NUMBERS = "\xff";
 
 const WORD = 2 ** 32;
 
-/** A whole number from 0 to 2^53; others are taken as the nearest of these. */
+/** Encodes an integer from 0 to 2^53; other numbers are replaced by the nearest such integer. */
 export function idOfNumber(number: number): string {
   const bounded = Math.min(Math.max(0, number), Number.MAX_SAFE_INTEGER);
   const [high, low] = [Math.floor(bounded / WORD), bounded % WORD];
@@ -30,7 +30,7 @@ export function numberIn(id: string, at: number): number {
   return number;
 }
 
-/** The id of a key behind its length: no other key's rows begin with that. */
+/** The id of a key, prefixed with its length, so that no other key's rows begin with the result. */
 export function prefixOf(keyId: string): string {
   const { length } = keyId;
   return String.fromCharCode(length >>> 24, length >>> 16 & 255, length >>> 8 & 255, length & 255) + keyId;

@@ -21,7 +21,10 @@ interface Entry {
   /** Whether the changelog, and the table, lack its last change. */
   isUnlogged: boolean;
   isUnsaved: boolean;
-  /** Whether they may have an earlier value. A row that comes and goes without that is never written. */
+  /**
+   * Whether the changelog and the table may have an earlier value. If not, a row that is added and removed is never
+   * written.
+   */
   wasLogged: boolean;
   wasSaved: boolean;
 }
@@ -75,7 +78,7 @@ export class Rows {
   #version = 0;
   /** The last id that the table did not have: a store often looks for a row twice before it adds it. */
   #missingId: string | null = null;
-  /** Its number in the filter of evicted ids; null when the table has rows that the filter does not know. */
+  /** This table's number in the filter of evicted ids; null when the table has rows that the filter does not know. */
   #owner: number | null = null;
   usedBytes = 0;
 
@@ -85,7 +88,7 @@ export class Rows {
     this.#logRow = logRow;
   }
 
-  /** Keeps the rows in a table from now on, and begins with those that it has. Called before the first change. */
+  /** Keeps the rows in a table from now on, starting with the table's existing rows. Called before the first change. */
   attach(table: Table): void {
     this.#table = table;
     this.#memory.caches.add(this);
@@ -131,7 +134,7 @@ export class Rows {
     this.#memory.trimCaches();
   }
 
-  /** The rows from one id on and before another, which is null for the end. Rows may change meanwhile. */
+  /** The rows from `from` up to but excluding `before`, which is null for the end. Rows may change meanwhile. */
   *range(from: string, before: string | null): Generator<[id: string, cell: Cell]> {
     for (let limit = FIRST_PAGE_ROWS, isEnd = false; !isEnd;) {
       const page = this.#page(from, before, limit);
@@ -159,7 +162,7 @@ export class Rows {
     }
   }
 
-  /** Writes the changes since the last call to the table, in order: each page of it is then written once. */
+  /** Writes the changes since the last call to the table, in order, so that each page of the table is written once. */
   save(): void {
     if (this.#unsaved.length === 0) return;
     for (const id of this.#unsaved.sort()) {

@@ -33,7 +33,7 @@ export class SortedIds {
     if (chunk.length === 0) this.#chunks.splice(index, 1);
   }
 
-  /** Up to `limit` ids from one on, and fewer at the end of a chunk. */
+  /** Up to `limit` ids starting at `id`; fewer at the end of a chunk. */
   from(id: string, limit: number): string[] {
     const chunk = this.#chunks[this.#chunkOf(id)] ?? [];
     const place = placeIn(chunk, id);

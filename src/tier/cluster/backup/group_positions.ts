@@ -10,7 +10,7 @@ import { BatchBuilder } from "../../../records/batch_builder.ts";
 /** A batch is closed at about this size: `max.message.bytes` may not be much larger. */
 const BATCH_BYTES = 256 * 1024;
 
-/** Groups that change meanwhile are there as before or after; each of their offsets was committed. */
+/** A group that changes meanwhile appears in its old or new state; each of its offsets was committed. */
 export async function encodePositions(
   { shard }: Pick<GroupRunner, "shard">,
   { clock, timers }: Pick<Platform, "clock" | "timers">,

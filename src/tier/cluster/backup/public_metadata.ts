@@ -1,7 +1,7 @@
 /**
- * The metadata without what nobody may learn who can only read a bucket. Passwords in configs are of nodes that a
- * rebuilt cluster does not have, and delegation tokens end by themselves; both are left out. Of users there are the
- * salted hashes (SCRAM), without which no client could log in to a rebuilt cluster.
+ * The metadata without secrets that must stay hidden from someone who can only read a bucket. Passwords in configs are
+ * omitted because they belong to nodes that a rebuilt cluster does not have, and delegation tokens because they expire
+ * anyway. The salted hashes of users (SCRAM) are kept; without them no client could log in to a rebuilt cluster.
  */
 
 import { baseName } from "../../../config/listeners/listener_prefix.ts";
@@ -14,7 +14,7 @@ export function* publicRecords(image: MetadataImage): Generator<MetadataRecordDr
   for (const record of snapshotRecords(image)) if (!isSecret(record)) yield record;
 }
 
-/** A config of brokers that the table does not have could be anything, so it counts as a secret. */
+/** A broker config that is not in the table could contain anything, so it counts as a secret. */
 function isSecret({ type, data }: MetadataRecordDraft): boolean {
   if (type === "DelegationTokenRecord") return true;
   if (type !== "ConfigRecord" || data.resourceType !== ConfigResourceType.BROKER) return false;
@@ -22,7 +22,7 @@ function isSecret({ type, data }: MetadataRecordDraft): boolean {
   return definition === undefined || definition.type === "password";
 }
 
-/** Whether `after` has something else than `before` that is worth a copy: more than the position in the log. */
+/** Whether `after` differs from `before` in more than the log position, and so is worth a copy. */
 export function isChanged(before: MetadataImage | null, after: MetadataImage): boolean {
   return before === null || PARTS.some((part) => before[part] !== after[part]) ||
     before.topics.byId !== after.topics.byId;

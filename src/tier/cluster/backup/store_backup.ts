@@ -1,7 +1,8 @@
 /**
- * Copies to the store what a lost cluster is rebuilt from besides its segments: the metadata, by the live broker with
- * the lowest id; the positions of groups, by their coordinators; the schemas and where partitions end, by their leaders.
- * The ends show later what was lost. Nobody waits for it. What fails is tried again at the next turn.
+ * Copies to the store the data that is needed, besides the segments, to rebuild a lost cluster. The live broker with
+ * the lowest id copies the metadata, coordinators copy the offsets of their groups, and leaders copy the schemas and
+ * the end offsets of partitions. The end offsets later show which records were lost. Nothing waits for the backup. A
+ * failed copy is retried in the next round.
  */
 
 import type { Broker } from "../../../broker/broker.ts";
@@ -106,7 +107,10 @@ export class StoreBackup {
     this.#copied = image;
   }
 
-  /** The log is copied up to where all transactions have ended: nobody could end them in another cluster. */
+  /**
+   * The log is copied only up to the point where all transactions have ended: another cluster could not end an open
+   * one.
+   */
   async #copySchemas(): Promise<void> {
     const { broker, platform } = this.#parts;
     const found = [...broker.partitions()].find(({ topic, isLeader }) => topic === SCHEMAS_TOPIC && isLeader);
@@ -119,10 +123,12 @@ export class StoreBackup {
     this.#schemasEnd = lastStableOffset;
   }
 
-  /** In the form of Kafka's `replication-offset-checkpoint`, with the ids of topics, whose names may come again. */
+  /**
+   * Uses the format of Kafka's `replication-offset-checkpoint`, but with topic ids, because topic names can be reused.
+   */
   async #copyEnds(): Promise<void> {
     const { nodeId, clusterId, store, broker } = this.#parts;
-    // A broker that stops has given up its partitions, and would say that there were none.
+    // A stopping broker has given up its partitions, and would report that it has none.
     if (this.#isStopped) return;
     const led = [...broker.partitions()].filter(({ isLeader }) => isLeader);
     const ends = led.map(({ topicId, index, log }) => `${topicId} ${index} ${log.highWatermark}`);
@@ -131,7 +137,7 @@ export class StoreBackup {
     this.#ends = ends.join();
   }
 
-  /** The positions change only with the log that they are in. */
+  /** The committed offsets change only when their log changes. */
   async #copyPositions(coordinator: GroupRunner): Promise<void> {
     const { partition, isLoaded } = coordinator;
     const { clusterId, platform } = this.#parts;

@@ -1,4 +1,4 @@
-/** A whole log in memory, for small ones that are compacted. */
+/** Reads a whole log into memory; for small compacted logs. */
 
 import { replayLog } from "../../../broker/coordination/log_replay.ts";
 import { ByteWriter } from "../../../core/bytes/bytes.ts";

@@ -48,7 +48,7 @@ interface Place {
   readonly directory: string;
 }
 
-/** A batch of so many records of the catalogue stays far below `max.message.bytes`. */
+/** A batch with this many catalogue records stays far below `max.message.bytes`. */
 const RECORDS_PER_BATCH = 100;
 
 /**
@@ -68,7 +68,7 @@ export async function handOver(node: Handover, platform: Platform): Promise<Stor
     await logs.close({ brokerEpoch: logs.previousBrokerEpoch });
   }
   for (const { offline } of logs.logs()) if (offline !== null) throw offline;
-  // After the logs are closed, which writes these files as Sluice needs them.
+  // This must follow the closing of the logs, which writes these files in the form that Sluice needs.
   await extendCheckpoints(places, platform.disk);
   return places.map(({ stored }) => stored);
 }
@@ -102,7 +102,7 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
   for (const { name, id } of image.topics.byName.values()) {
     if (!asksForTiering(topicConfigs(image, name))) continue;
     for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }), history)) {
-      // Such a segment would be taken for deleted.
+      // Such a segment would be treated as deleted.
       const [fault] = stored.faults;
       if (fault !== undefined) throw new UsageError(`${fault.join(": ")}; expected readable segments`);
       const [lacking] = stored.inForce.map(({ segment }) =>
@@ -189,7 +189,7 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
   }
 }
 
-/** For Kafka a log begins with its first stored record, and it finds a segment by the leader epoch of an offset. */
+/** In Kafka a log begins with its first stored record, and Kafka finds a segment by the leader epoch of an offset. */
 async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
   const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);
   for (const place of longer) {

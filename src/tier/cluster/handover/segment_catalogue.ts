@@ -1,6 +1,6 @@
 /**
- * Kafka's catalogue of stored segments, the topic `__remote_log_metadata` (KIP-405). Sluice goes by the manifests in the
- * store and leaves this topic alone, so Kafka has to be told what has changed before it takes over.
+ * Kafka's catalogue of stored segments, the topic `__remote_log_metadata` (KIP-405). Sluice uses the manifests in the
+ * store and does not update this topic, so the changes must be recorded there before Kafka takes over.
  */
 
 import { partitionOfKey } from "../../../client/partitioner.ts";
@@ -49,7 +49,7 @@ export function cataloguePartitionOf({ topicId, index }: TieredPartition, count:
   return partitionOfKey(key.written, count);
 }
 
-/** What the records of the catalogue say. */
+/** The state built from the records of the catalogue. */
 export class SegmentCatalogue {
   /** The last event of each segment by its id, for each partition by `TOPICID/INDEX`. */
   readonly #partitions = new Map<string, Map<string, SegmentEvent>>();
@@ -65,7 +65,7 @@ export class SegmentCatalogue {
     this.#eventsOf(topicId, partition).set(id, event);
   }
 
-  /** The values of the records after which the catalogue has the segments of a partition as its store has them. */
+  /** The record values that make the catalogue match the segments of a partition in the store. */
   changesFor(stored: StoredPartition): Uint8Array[] {
     const known = this.#eventsOf(stored.topicId, stored.index);
     const present = new Set<string>([...stored.segments.values()].map(({ id }) => id));

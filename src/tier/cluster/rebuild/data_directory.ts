@@ -1,7 +1,7 @@
 /**
- * Writes a data directory with which a node goes on as a lost cluster: the metadata log begins with a snapshot, and
- * each partition where its store ends. The file that makes it a node's directory comes last, so that half of one is
- * never started.
+ * Writes a data directory from which a node continues a lost cluster: the metadata log begins with a snapshot, and each
+ * partition begins where its stored records end. The file that marks a node's directory is written last, so that no
+ * node starts from an incomplete directory.
  */
 
 import { logConfigOf } from "../../../broker/replica/log_configs.ts";
@@ -26,11 +26,11 @@ import type { StoredCluster } from "./stored_cluster.ts";
 export interface RebuildOptions {
   readonly directory: string;
   readonly nodeId: NodeId;
-  /** Whether no other node is to come. */
+  /** Whether no other node will join. */
   readonly isAlone?: boolean;
 }
 
-/** Fills an empty directory. Resolves with the positions of groups that it has. Throws `DiskError`, `DecodeError`. */
+/** Fills an empty directory. Resolves with the group offsets that it contains. Throws `DiskError`, `DecodeError`. */
 export async function rebuildDirectory(
   cluster: StoredCluster,
   platform: Platform,
@@ -60,7 +60,7 @@ async function writeLogs(
     }
     writeSchemas(cluster, logOf);
     const positions = writePositions(cluster, logOf, platform.clock.wallMs());
-    // A disk that fails or is full takes a log offline, and nothing else would say so.
+    // A failing or full disk takes a log offline, and nothing else would report that.
     for (const { offline } of logs.logs()) if (offline !== null) throw offline;
     return positions;
   } finally {
@@ -96,7 +96,7 @@ function writePositions(
   });
 }
 
-/** The node is the only voter. Where it listens it writes down itself once it leads. */
+/** The node is the only voter. It records its own endpoints once it is the leader. */
 async function writeMetadata(
   cluster: StoredCluster,
   platform: Platform,

@@ -1,4 +1,4 @@
-/** The data of a node that only reads the store of another cluster, made on its first start. */
+/** Creates, on the first start, the data of a node that only reads the store of another cluster. */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { UsageError } from "../../../core/errors.ts";

@@ -1,4 +1,4 @@
-/** Committed offsets from a store, as the log of a rebuilt coordinator gets them. */
+/** Converts committed offsets from a store for the log of a rebuilt coordinator. */
 
 import { decodeGroupRecord, encodeGroupRecord } from "../../../broker/groups/group_records.ts";
 import type { GroupRecord } from "../../../coordinator/group/types.ts";
@@ -21,13 +21,13 @@ export interface RebuiltPositions {
   readonly batches: readonly Uint8Array[];
   readonly groups: ReadonlySet<string>;
   readonly count: number;
-  /** How many were behind the end of their partition. */
+  /** How many offsets were beyond the end of their partition. */
   readonly movedBack: number;
 }
 
 /**
- * No position stays behind the end of its partition: the group would pass over the next records there. The time in which
- * offsets are kept begins anew, because nobody could commit meanwhile. Throws {@link DecodeError}.
+ * No offset stays beyond the end of its partition: the group would skip the next records there. The retention period of
+ * offsets restarts, because nobody could commit meanwhile. Throws {@link DecodeError}.
  */
 export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): RebuiltPositions {
   const rebuilt: Uint8Array[] = [];

@@ -1,4 +1,4 @@
-/** The metadata of a lost cluster, for a single node that has everything that is left of it. */
+/** The metadata of a lost cluster, for a single node that holds all of the cluster's remaining data. */
 
 import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from "../../../core/ids.ts";
 import { withRecovery } from "../../../core/store_terms.ts";
@@ -9,20 +9,20 @@ import type { MetadataRecordDraft } from "../../../metadata/record_codec.ts";
 import { storeUseRecords } from "../../../metadata/store_use.ts";
 import { partitionKey, type StoredCluster } from "./stored_cluster.ts";
 
-/** The node that the cluster begins with again. */
+/** The node from which the cluster restarts. */
 export interface NewHome {
   readonly nodeId: NodeId;
   readonly directoryId: Uuid;
-  /** Whether no other node is to come: there are no other replicas then. */
+  /** Whether no other node will join; in that case there are no other replicas. */
   readonly isAlone?: boolean;
 }
 
-/** More producer ids than a cluster gives out between two copies: none may be given to two producers. */
+/** More producer ids than a cluster assigns between two backups: no id may be assigned to two producers. */
 const SPARE_PRODUCER_IDS = 1_000_000;
 
 /**
- * The records of the metadata. The former nodes are not registered any more. They stay replicas: whoever comes with
- * one of their ids and an empty directory gets what they had.
+ * The metadata records. The former nodes are no longer registered, but stay replicas: a node that joins with one of
+ * their ids and an empty directory gets that node's data.
  */
 export function* recordsAt(
   home: NewHome,
@@ -46,7 +46,9 @@ export function* recordsAt(
   yield* storeUseRecords({ terms: withRecovery(history.terms) });
 }
 
-/** As if all replicas had stopped, this one last. It leads as soon as it is there, in a new epoch. */
+/**
+ * As if all replicas had stopped and this one was the last. It becomes the leader, in a new epoch, as soon as it is up.
+ */
 function placeAt(
   { nodeId, directoryId, isAlone = false }: NewHome,
   { replicas: former, addingReplicas, leaderEpoch, partitionEpoch }: PartitionImage,

@@ -1,4 +1,4 @@
-/** What a rebuilt cluster gets of a partition, and what it does not. */
+/** The parts of a partition that a rebuilt cluster recovers, and the parts that it loses. */
 
 import { DecodeError } from "../../../core/errors.ts";
 import type { Long } from "../../../core/bytes/long.ts";
@@ -87,8 +87,8 @@ function transactionsOfSurvey({ open }: BatchSurvey): Transactions {
 }
 
 /**
- * A segment has the state of the producers at its end, and names the open transactions that were aborted later. The
- * other open ones were committed. Without that state, its batches tell.
+ * A segment holds the producer state at its end, and lists the open transactions that were aborted later. The other
+ * open transactions were committed. Without that state, the segment's batches are used instead.
  */
 async function transactionsAtEnd(
   store: ObjectStore,

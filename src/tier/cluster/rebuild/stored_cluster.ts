@@ -1,4 +1,4 @@
-/** Finds a cluster in its store, with nothing else at hand. */
+/** Finds a cluster using only its store. */
 
 import { DecodeError, UsageError } from "../../../core/errors.ts";
 import type { LeaderEpoch, Offset, Uuid } from "../../../core/ids.ts";
@@ -37,15 +37,15 @@ export interface StoredCluster {
   /** The history that wrote to the store last. Only its objects count. */
   readonly history: History;
   readonly partitions: readonly RecoveredPartition[];
-  /** Folders of topics that the metadata do not have: deleted ones, or such as were too new. */
+  /** Folders of topics that are missing from the metadata, because they were deleted or too new. */
   readonly unknownFolders: readonly string[];
   /** Batches with committed offsets, by partition of `__consumer_offsets`. */
   readonly positions: ReadonlyMap<number, Uint8Array>;
   /** The log of the topic with the schemas; null when there is none. */
   readonly schemas: Uint8Array | null;
-  /** Where each partition ended when that was last copied, by {@link partitionKey}. */
+  /** The end offset of each partition at the last backup, by {@link partitionKey}. */
   readonly ends: ReadonlyMap<string, number>;
-  /** The newest leader epochs that the store tells of, by {@link partitionKey}. The metadata may know older ones. */
+  /** The newest leader epochs found in the store, by {@link partitionKey}. The metadata may have older ones. */
   readonly leaderEpochs: ReadonlyMap<string, number>;
 }
 
@@ -53,7 +53,7 @@ export function partitionKey(topicId: Uuid, index: number): string {
   return `${topicId} ${index}`;
 }
 
-/** How many topics, and how many partitions, are looked at together. */
+/** How many topics, and how many partitions, are examined concurrently. */
 const TOPICS = 8;
 
 /**
@@ -190,7 +190,7 @@ function leaderEpochsIn(
   return epochs;
 }
 
-/** A broker that led a partition earlier may still name it: the later end is the true one. */
+/** A former leader of a partition may still list it: the later end offset is the correct one. */
 async function readEnds(store: ObjectStore, objects: readonly StoredObject[]): Promise<Map<string, number>> {
   const ends = new Map<string, number>();
   for (const { key } of objects) {

@@ -4,7 +4,7 @@ import type { SimCluster } from "../../cluster/sim_cluster.ts";
 import type { Findings } from "../../findings.ts";
 import type { Moment } from "../../model/partition_history.ts";
 
-/** The partition that records are deleted of. */
+/** The partition whose records are deleted. */
 export interface DeletionPlace {
   readonly topicId: string;
   readonly index: number;
@@ -12,7 +12,7 @@ export interface DeletionPlace {
   readonly nodeId: number;
 }
 
-/** One request, to be made before it is sent. */
+/** The check of one request. Create it before the request is sent. */
 export class DeletionCheck {
   readonly #cluster: SimCluster;
   readonly #place: DeletionPlace;
@@ -26,11 +26,11 @@ export class DeletionCheck {
     this.#since = cluster.now();
   }
 
-  /** The node has said that all below `offset` is deleted. */
+  /** The node has confirmed that all records below `offset` are deleted. */
   onDeletedBelow(offset: number, findings: Findings): void {
     const { topicId, index, nodeId } = this.#place;
     const state = this.#cluster.partition(topicId, index);
-    // A deposed leader that does not know it yet does not know the current replicas either.
+    // A deposed leader that still believes that it leads does not know the current replicas either.
     if (state === undefined || state.partitionEpoch !== this.#epoch || state.leader !== nodeId) return;
     if (this.#since.ends !== this.#cluster.now().ends) return;
     const isr: readonly number[] = state.isr;

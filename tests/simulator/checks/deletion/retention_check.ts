@@ -1,11 +1,11 @@
-/** Retention by size leaves at least `retention.bytes` of a log. What that by age leaves depends on the clocks. */
+/** Size-based retention leaves at least `retention.bytes` of a log. Time-based retention depends on the clocks. */
 
 import type { Partition } from "../../../../src/broker/replica/partition.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import type { Findings } from "../../findings.ts";
 import { RETENTION_BYTES } from "../../cluster/node_config.ts";
 
-/** What was last seen of a leader. */
+/** The last observed state of a leader. */
 interface Seen {
   readonly logStartOffset: number;
   readonly leaderEpoch: number;
@@ -14,7 +14,7 @@ interface Seen {
 export class RetentionCheck {
   readonly #findings: Findings;
   readonly #led = new WeakMap<PartitionLog, Seen>();
-  /** Where the partitions begin, as far as any leader has said, by topic id and index. */
+  /** The log start offsets that any leader has reported, by topic id and partition index. */
   readonly #starts = new Map<string, number>();
 
   constructor(findings: Findings) {
@@ -27,14 +27,15 @@ export class RetentionCheck {
     const before = this.#led.get(log);
     const sizeBytes = log.sizeBytes + (tier?.sample.sizeBytes ?? 0);
     const { retentionBytes } = log.config.tier ?? log.config;
-    // A follower's log begins where its leader's does, and in remote storage perhaps where that has not been asked yet.
+    // A follower's log start offset follows its leader's. With remote storage, the start may depend on a store that has
+    // not been queried yet.
     if (!isLeader || tier?.isLoaded === false) return void this.#led.delete(log);
     this.#led.set(log, { logStartOffset, leaderEpoch });
     const key = `${partition.topicId}-${index}`;
     const known = this.#starts.get(key) ?? 0;
     this.#starts.set(key, Math.max(known, logStartOffset));
     if (before?.leaderEpoch !== leaderEpoch || retentionBytes < 0) return;
-    // A store may list late what a former leader has given up.
+    // A store may be late in listing what a former leader has deleted.
     const given = tier === null ? 0 : known;
     if (logStartOffset <= Math.max(before.logStartOffset, given, askedBelow)) return;
     this.#findings.require(

@@ -1,4 +1,4 @@
-/** What a store holds of each partition, from its objects alone: no process is asked. */
+/** The offset ranges that a store holds for each partition, read from its objects alone, without any process. */
 
 import { BatchCursor, verifyBatch } from "../../../../src/records/batch.ts";
 import {
@@ -16,14 +16,14 @@ interface Range {
 
 export class StoredRanges {
   readonly #bucket: Bucket;
-  /** By the bytes of their batches, which never change. */
+  /** Keyed by the bytes of the batches, which never change. */
   readonly #known = new WeakMap<Uint8Array, Range>();
 
   constructor(bucket: Bucket) {
     this.#bucket = bucket;
   }
 
-  /** The first offset from `from` on that is in no sound batch of this cluster. The rest can be built again. */
+  /** The first offset from `from` on that is in no valid batch of this cluster. Everything else can be rebuilt. */
   endFrom(partition: TieredPartition, from: number): number {
     const prefix = partitionPrefix(partition);
     const ranges = [...this.#bucket.objects.keys()]
@@ -35,7 +35,7 @@ export class StoredRanges {
     return end;
   }
 
-  /** The offsets of the batches in an object that verify. */
+  /** The offsets of the valid batches in an object. */
   #rangeOf(key: string): Range {
     const { bytes } = this.#bucket.objects.get(key)!;
     let range = this.#known.get(bytes);

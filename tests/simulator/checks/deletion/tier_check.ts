@@ -1,4 +1,4 @@
-/** What the disks may give up is in the store, and what is in the store is of use (KIP-405). */
+/** Checks that the store has all data that the disks may delete, and that all data in the store is of use (KIP-405). */
 
 import type { Partition } from "../../../../src/broker/replica/partition.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
@@ -21,7 +21,7 @@ export class TierCheck {
   readonly #findings: Findings;
   readonly #cluster: SimCluster;
   readonly #ranges: StoredRanges | null;
-  /** For which bounds, and after how many removals, each replica was looked at last. */
+  /** The bounds and the removal count at the last check of each replica. */
   readonly #checked = new WeakMap<Partition, string>();
 
   constructor(findings: Findings, cluster: SimCluster) {
@@ -65,7 +65,7 @@ export function damagedPartitions({ nodes }: SimCluster): string[] {
   return nodes.flatMap(({ partitions }) => partitions.flatMap(({ tier }) => tier?.sample.failure ?? []));
 }
 
-/** The objects that are no part of a whole segment, of another history, or of a topic that is not there. */
+/** The objects that are not part of a complete segment, belong to another history, or belong to a missing topic. */
 export function orphansIn({ bucket, newestImage }: SimCluster): string[] {
   const { objects } = bucket!;
   const history = new History(storeUseOf(newestImage!).terms);

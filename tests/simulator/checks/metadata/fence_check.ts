@@ -17,9 +17,9 @@ import type { World } from "../../world.ts";
 const HEALTHY_US = 2_500_000;
 /** How long a node or its disk may pause. */
 const PAUSE_US = 300_000;
-/** How long one link may be down: less than a session, or the controller may be right. */
+/** How long one link may be down: less than a session timeout, or the controller may be right to fence. */
 const ONE_LINK_US = 1_200_000;
-/** How late a connection may be, in virtual microseconds. */
+/** The maximum delay of a connection, in virtual microseconds. */
 const MAX_DELAY_US = 30_000;
 /** The datagram loss from which gossip may fail for a node. */
 const MUTE_CHANCE = 0.5;
@@ -27,11 +27,13 @@ const MUTE_CHANCE = 0.5;
 export class FenceCheck {
   readonly #world: World;
   readonly #cluster: SimCluster;
-  /** When something was last wrong with a node that explains why it is fenced. */
+  /** When each node last had a fault that would explain its fencing. */
   readonly #troubledUs = new Map<SimNode, number>();
   /** Since when a link of a node is down. */
   readonly #lameUs = new Map<SimNode, number>();
-  /** Up to where a controller's records are committed, and since when that is so although it has more. */
+  /**
+   * The committed offset of each controller, and since when it has stalled although the controller has more records.
+   */
   readonly #waiting = new Map<SimNode, { readonly offset: number; readonly sinceUs: number }>();
   #before: MetadataImage | null = null;
 
@@ -45,7 +47,7 @@ export class FenceCheck {
     const { nowUs } = this.#world.scheduler;
     const standsStill = ({ machine: { life } }: SimNode) =>
       life === null || life.pausedUntilUs - nowUs > PAUSE_US;
-    // What a controller had decided about a node comes into force when a majority has it, or there is the next one.
+    // A controller's decision about a node takes effect when a majority has it, or when the next controller takes over.
     const isLed = this.#cluster.nodes.some((node) =>
       node.isActiveController && !standsStill(node) && this.#commits(node, nowUs)
     );
@@ -60,7 +62,7 @@ export class FenceCheck {
         other === node || other.state !== "up" || unreached.includes(other)
       );
       const isCutOff = isAlone || unreached.length > (this.#isMute(node) ? 0 : 1);
-      // A node first writes down who leads, and asks the new leader after that.
+      // A node first persists the id of the new leader, and only then sends it requests.
       const waitsForDisk = hasDiskTrouble || faults.busyUntilUs - nowUs > PAUSE_US;
       const isMisled = this.#followsFormerLeader(node);
       if (!isLed || isAbsent || isLame || isCutOff || waitsForDisk || isMisled) {
@@ -70,8 +72,8 @@ export class FenceCheck {
   }
 
   /**
-   * Whether a node follows a controller that does not know yet that another one leads. It answers heartbeats until it
-   * misses its majority, which takes 1.5 fetch timeouts, as in Kafka.
+   * Whether a node follows a deposed controller that still believes that it leads. That controller responds to
+   * heartbeats until it notices the loss of its majority, which takes 1.5 fetch timeouts, as in Kafka.
    */
   #followsFormerLeader(node: SimNode): boolean {
     const epochs = this.#cluster.nodes.filter(({ isActiveController }) => isActiveController)
@@ -80,7 +82,7 @@ export class FenceCheck {
     return followed !== undefined && epochs.includes(followed) && epochs.some((epoch) => epoch > followed);
   }
 
-  /** Whether a majority soon has what a controller writes. */
+  /** Whether a controller's records reach a majority soon. */
   #commits(node: SimNode, nowUs: number): boolean {
     const { highWatermark, logEndOffset } = node.parts!.quorum;
     const known = this.#waiting.get(node);
@@ -114,7 +116,7 @@ export class FenceCheck {
     );
   }
 
-  /** The other nodes to which one has a bad connection. */
+  /** The other nodes to which this node has a bad connection. */
   #unreached(node: SimNode): readonly SimNode[] {
     const bad = this.#world.fabric.linksOf(node.machine.host).filter(({ cut, conduct }) =>
       cut || conduct.latencyUs[1] > MAX_DELAY_US || conduct.slowChance > 0

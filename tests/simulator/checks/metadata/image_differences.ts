@@ -8,11 +8,11 @@ import { snapshotRecords } from "../../../../src/metadata/replay/image_snapshot.
 import { PersistentMap } from "../../../../src/metadata/persistent_map.ts";
 import { isAlike } from "../likeness.ts";
 
-/** Immutable parts of images, with what they were last found to be the same as. */
+/** Immutable parts of images, each mapped to the part that it last compared equal to. */
 const twins = new WeakMap<object, object>();
 const nothing = emptyImage("");
 
-/** What two images do not have in common, as texts of the one and the other; null when they are the same. */
+/** The differences between two images, as a text for each image; null when they are equal. */
 export function differenceOf(one: MetadataImage, other: MetadataImage): [string, string] | null {
   if (!isSameButTopics(one, other)) {
     const texts = [one, other].map((image) => textOf({ ...image, topics: nothing.topics }));

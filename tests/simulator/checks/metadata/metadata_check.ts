@@ -14,13 +14,13 @@ export class MetadataCheck {
   readonly #findings: Findings;
   /** By epoch. */
   readonly #quorumLeaders = new Map<number, number>();
-  /** What was first seen of each partition at each partition epoch, and its leader in each leader epoch. */
+  /** The first observed state of each partition at each partition epoch, and its leader in each leader epoch. */
   readonly #partitions = new Map<string, PartitionImage>();
   readonly #leaders = new Map<string, number>();
 
   readonly #remark: (text: string) => void;
 
-  /** `remark` tells readers of the transcript what has changed. */
+  /** `remark` reports changes to readers of the transcript. */
   constructor(findings: Findings, remark: (text: string) => void) {
     this.#findings = findings;
     this.#remark = remark;

@@ -52,7 +52,7 @@ export class RaftPromises implements Eavesdropper {
     }
   }
 
-  /** The vote of this epoch, or the word of a later one, is on the disk. */
+  /** Requires that the disk holds the vote of this epoch, or a later epoch. */
   #requireSaved(host: string, { replicaId, replicaEpoch }: Candidacy): void {
     const saved = this.#savedVote(host);
     const isSaved = saved !== null &&
@@ -66,7 +66,7 @@ export class RaftPromises implements Eavesdropper {
   }
 
   #noteVote(host: string, { replicaId, replicaEpoch }: Candidacy): void {
-    // Another disk is another voter (KIP-853).
+    // A node with a new disk is a different voter (KIP-853).
     const key = `${host}/${this.#identityOf(host)}@${replicaEpoch}`;
     const known = this.#votes.get(key);
     this.#votes.set(key, known ?? replicaId);
@@ -86,10 +86,11 @@ export class RaftPromises implements Eavesdropper {
   }
 
   /**
-   * A fetch tells the leader that all before it is durable: it counts that as a copy. Not so when its last record is in
-   * the log no more: then it was written before a leader's log had this one cut, and has waited for its connection.
-   * Only a leader with that very record counts it (KIP-595: others answer with where the logs part), and none of this
-   * epoch or a later one has it, or there would have been no cut.
+   * A fetch tells the leader that all records before the fetch offset are durable, and the leader counts them as a
+   * copy. The exception is a fetch whose last record is no longer in the log: the request was written before this log
+   * was truncated to match a leader's, and then waited for its connection. Only a leader with that same record counts
+   * the fetch (KIP-595: others respond with the point of divergence). No leader of this or a later epoch has the
+   * record, or there would have been no truncation.
    */
   #requireFetched(host: string, { fetchOffset, lastFetchedEpoch }: FetchedUpTo): void {
     const directory = this.#quorumDirectory(host);
@@ -131,7 +132,7 @@ function textOf(file: unknown): string {
   return file instanceof FileContent ? new TextDecoder().decode(file.durable()) : "";
 }
 
-/** Up to where a log, or the snapshot that it begins with, would surely be there after a power cut. */
+/** The offset up to which a log, or the snapshot that it begins with, would certainly survive a power cut. */
 function durableEnd(directory: Directory): number {
   const entries = directory.durableEntries();
   const snapshot = entries.findLast(([each, file]) =>
@@ -146,7 +147,7 @@ function durableEnd(directory: Directory): number {
   return Math.max(end, snapshotEnd);
 }
 
-/** Whether the log as it is read now, durable or not, lacks the record of an epoch that was before `offset`. */
+/** Whether the current log, durable or not, lacks the record of the given epoch that came before `offset`. */
 function wasCut(directory: Directory, offset: number, epoch: number): boolean {
   let isBehindSnapshot = true;
   for (const [name, file] of directory.entries()) {

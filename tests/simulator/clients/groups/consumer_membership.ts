@@ -1,4 +1,4 @@
-/** How a member of the consumer protocol (KIP-848) gets its part of a topic: with its heartbeats, and nothing else. */
+/** How a member of the consumer protocol (KIP-848) gets its assignment: through heartbeats alone. */
 
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import {

@@ -1,4 +1,4 @@
-/** The committed offsets of a group, as its members, tools and transactional loops ask for them. */
+/** Fetches the committed offsets of a group, as its members, tools and transactional loops do. */
 
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { offsetFetch } from "../../../../src/protocol/messages/09_offset_fetch.ts";
@@ -8,11 +8,13 @@ import type { Session } from "../session.ts";
 interface FetchedOffsets {
   /** By partition; -1 for none. */
   readonly offsets: ReadonlyMap<number, number>;
-  /** False for offsets that may be old: a coordinator that does not know its successor yet still answers. */
+  /** False when the offsets may be stale: a deposed coordinator still responds until it learns of its successor. */
   readonly isCurrent: boolean;
 }
 
-/** Asks the coordinator; null when there was no answer or an error, after which another node may coordinate the group. */
+/**
+ * Queries the coordinator. Returns null on an error or without a response; another node may then be the coordinator.
+ */
 export async function fetchOffsets(
   session: Session,
   groupId: string,

@@ -1,4 +1,4 @@
-/** A member of a consumer group: joins, takes what it is assigned, reads, commits, and sometimes leaves. */
+/** A member of a consumer group: joins, takes its assignment, reads, commits, and sometimes leaves. */
 
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { offsetCommit } from "../../../../src/protocol/messages/08_offset_commit.ts";
@@ -16,9 +16,11 @@ export class GroupMember extends SessionClient {
   readonly #topic: KnownTopic;
   readonly #membership: Membership;
   #readers: PartitionReader[] = [];
-  /** What is committed as far as this member knows, by partition. */
+  /** The committed offsets as far as this member knows, by partition. */
   readonly #committed = new Map<number, number>();
-  /** Whether it will once end without leaving the group, so that the session timeout must find out. */
+  /**
+   * Whether the member will at some point end without leaving the group, so that the session timeout must detect it.
+   */
   readonly #isMortal: boolean;
   #isGone = false;
 
@@ -103,7 +105,7 @@ export class GroupMember extends SessionClient {
         maxWaitMs: prng.pick([0, 50, 300]),
         maxBytes: prng.pick([300, 5000, 1_000_000]),
       });
-      // The committed offset lies behind the end of a log that was cut.
+      // The committed offset is beyond the end of a truncated log.
       if (reader.resets > resets) context.offsets.onReset(this.#key(reader.partition));
     }
     if (prng.chance(0.5)) await this.#commit();

@@ -1,4 +1,4 @@
-/** How a member gets its part of a topic: FindCoordinator, JoinGroup and SyncGroup, as a leader or not. */
+/** How a member gets its assignment: FindCoordinator, JoinGroup and SyncGroup, as the group leader or not. */
 
 import { ByteReader, ByteWriter } from "../../../../src/core/bytes/bytes.ts";
 import { codecOf } from "../../../../src/protocol/codec.ts";

@@ -1,4 +1,4 @@
-/** A member's place in its group, in whichever protocol. */
+/** A client's membership in its group, in either protocol. */
 
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
@@ -42,7 +42,7 @@ export abstract class Membership {
   /** Joins; resolves with the partitions of this member, or with null when it has to try again. */
   abstract join(): Promise<number[] | null>;
 
-  /** Sends a heartbeat with `partitions`; resolves with those that the member should have, or null for the same. */
+  /** Sends a heartbeat with `partitions`; resolves with the member's new assignment, or null when it is unchanged. */
   abstract beat(partitions: readonly number[]): Promise<number[] | null>;
 
   abstract leave(): Promise<void>;

@@ -1,6 +1,5 @@
 /**
- * Commits, deletes and looks up offsets in a group without members, as tools do and consumers that assign themselves
- * their partitions.
+ * Commits, deletes and looks up offsets in a group without members, as tools and consumers with manual assignment do.
  */
 
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
@@ -51,7 +50,7 @@ export class OffsetKeeper extends SessionClient {
         !context.isDurable(plan) && since.powerCuts < context.now().powerCuts;
       const label = `${GROUP} ${topic.name}-${partition}`;
       kept = new KeptOffset(label, context.world.findings, { mayBeLost, since: context.now() });
-      // A request to delete an offset says only the topic's name, and may come late.
+      // A request to delete an offset has only the topic's name, and may arrive late.
       const former = [...topic.formerIds].map((id) => this.#kept.get(`${id}-${partition}`));
       if (former.some((one) => one?.open.has(NONE))) kept.onUnknown(NONE);
       this.#kept.set(key, kept);
@@ -59,7 +58,7 @@ export class OffsetKeeper extends SessionClient {
     return kept;
   }
 
-  /** Looks an offset up; whether there was an answer. */
+  /** Looks up an offset; returns whether there was a response. */
   async #look(
     topic: KnownTopic,
     partition: number,
@@ -73,7 +72,7 @@ export class OffsetKeeper extends SessionClient {
     return true;
   }
 
-  /** Commits an offset, or deletes it; whether that was acknowledged. */
+  /** Commits or deletes an offset; returns whether the request was acknowledged. */
   async #change(
     topic: KnownTopic,
     partition: number,
@@ -90,7 +89,7 @@ export class OffsetKeeper extends SessionClient {
       ? await this.#delete(topic, partition)
       : await this.#commit(topic, partition, offset);
     context.note(this.name, "keeps", `${topic.name}-${partition}`, offset, code);
-    // Where there is nothing to delete nothing is written, and a deposed coordinator would not notice.
+    // With no offset to delete, the coordinator writes nothing, and so would not notice that it is deposed.
     if (code === ErrorCode.NONE && (offset !== NONE || (isAsked && this.session.isWithCoordinator(GROUP)))) {
       kept.onAcked(offset, since);
       context.world.onTold("committed");

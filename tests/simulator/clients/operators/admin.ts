@@ -17,9 +17,9 @@ import { SessionClient } from "../client.ts";
 
 const TOPIC_RESOURCE = 2;
 const SET = 0;
-/** A config that acts on nothing here when it is as large as the values that it is given. */
+/** A config that has no effect here, because the values that it is given are so large. */
 const CONFIG = "segment.ms";
-/** Topics that come and go begin with this. */
+/** The name prefix of short-lived topics. */
 export const PASSING = "passing-";
 const MAX_TEMPORARY_TOPICS = 4;
 
@@ -70,7 +70,7 @@ export class Admin extends SessionClient {
     await this.create({ name, partitions: 1 + prng.below(3), ...kind, configs });
   }
 
-  /** A new name, or one whose topic is known to be gone. */
+  /** A new name, or the name of a topic that is known to be deleted. */
   #freeName(): string {
     const { context, prng } = this.options;
     const absent = context.reusesNames ? context.topics.absent() : [];
@@ -78,7 +78,7 @@ export class Admin extends SessionClient {
     return free.length > 0 && prng.chance(0.7) ? prng.pick(free).name : `${PASSING}${++this.#count}`;
   }
 
-  /** Creates a topic; null unless that is known to be done. */
+  /** Creates a topic; returns null unless the creation is known to have succeeded. */
   async create({ name, partitions, configs, ...kind }: NewTopic): Promise<KnownTopic | null> {
     const { context } = this.options;
     const topic = context.topics.onCreating(name, {

@@ -14,7 +14,7 @@ const PREFERRED = 0;
 const MAX_PARTITIONS = 5;
 
 export class Balancer extends SessionClient {
-  /** It only gets in the way of others. */
+  /** This client only disturbs the other clients. */
   readonly isSettled = true;
 
   protected override get isBusy(): boolean {
@@ -41,7 +41,7 @@ export class Balancer extends SessionClient {
     } else await this.#moveToDisk(topic);
   }
 
-  /** On the node that it talks to, if that has a replica. */
+  /** Moves a replica to another disk on the node that this client is connected to, if that node has a replica. */
   async #moveToDisk(topic: KnownTopic): Promise<void> {
     const { context, prng } = this.options;
     const path = prng.pick(LOG_DIRS);

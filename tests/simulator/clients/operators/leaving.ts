@@ -50,7 +50,10 @@ export class Leaving {
     this.#session.close();
   }
 
-  /** Stops the node and removes it; it comes back when a new topic was placed on it before the controller knew. */
+  /**
+   * Stops the node and removes it. The node comes back if a new topic was placed on it before the controller knew of
+   * the stop.
+   */
   async #takeOut(): Promise<void> {
     const { context, platform } = this.#options;
     this.#node.membership = "left";

@@ -9,15 +9,15 @@ import { SessionClient } from "../client.ts";
 
 const UNCLEAN = 1;
 /**
- * How long a partition must have had no leader though all nodes run. One that was paused needs seconds to come back,
- * and may have what all others lost (seed 6303041).
+ * How long a partition must have had no leader although all nodes run. A paused node needs seconds to come back, and
+ * may have records that all others lost (seed 6303041).
  */
 const LEADERLESS_MS = 15_000;
 
 export class Rescuer extends SessionClient {
   readonly isSettled = true;
 
-  /** The partitions that had no leader when it last looked. */
+  /** The partitions that had no leader at the last check. */
   #lost: readonly string[] = [];
 
   protected async act(): Promise<number> {
@@ -27,7 +27,7 @@ export class Rescuer extends SessionClient {
     return LEADERLESS_MS;
   }
 
-  /** The partitions without a leader of topics that need not keep what they acknowledge. */
+  /** The leaderless partitions of topics that may lose acknowledged records. */
   #leaderless(): string[] {
     const { context } = this.options;
     const { cluster, topics } = context;

@@ -1,4 +1,4 @@
-/** Follows the dead letters of a share group. It is settled when every job has ended, in a letter or otherwise. */
+/** Follows the dead letters of a share group. It is settled when every job has ended, as a dead letter or otherwise. */
 
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { fetchOnce } from "../../../../src/client/consumer/fetch_once.ts";

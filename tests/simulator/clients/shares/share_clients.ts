@@ -1,4 +1,6 @@
-/** Everybody around a share group (KIP-932): who writes its jobs, its workers, and who reads its dead letters. */
+/**
+ * The clients of a share group (KIP-932): the producer of its jobs, its workers, and the reader of its dead letters.
+ */
 
 import { ConfigResourceType } from "../../../../src/metadata/image.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";

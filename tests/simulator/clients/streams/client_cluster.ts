@@ -28,7 +28,7 @@ export function clientCluster(
   });
 }
 
-/** Whether an error of the client may be due to faults, so that its caller tries again. */
+/** Whether an error of the client may be due to faults, so that the caller should retry. */
 export function isPassing(error: unknown): boolean {
   return error instanceof UnreachableError || isConnectionError(error) ||
     (error instanceof BrokerError && error.retriable);

@@ -38,7 +38,7 @@ export class CountsReader extends Client {
     );
   }
 
-  /** The program gets on, and at the end it has counted all that it was to count. */
+  /** The program makes progress, and at the end it has counted all the records that it had to count. */
   get isSettled(): boolean {
     const { phase, round } = this.options.context;
     return phase === "healed" ? this.#counts.hasCountedIn(round) : this.#counts.uncounted.size === 0;

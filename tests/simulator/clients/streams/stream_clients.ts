@@ -1,4 +1,4 @@
-/** Everybody around a stream program: who writes what it reads, its instances, and who reads its results. */
+/** The clients of a stream program: the producer of its input, its instances, and the reader of its results. */
 
 import type { Prng } from "../../../../src/core/prng.ts";
 import { Counts } from "../../model/counts.ts";
@@ -36,7 +36,7 @@ export async function streamClients(
   return clients;
 }
 
-/** All instances of a program have the same. */
+/** All instances of a program have the same settings. */
 function drawSettings(prng: Prng) {
   return {
     standbyReplicas: prng.pick([0, 1]),

@@ -13,12 +13,12 @@ import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
 import { clientCluster, isPassing } from "./client_cluster.ts";
 
-/** About how often something happens to a process, in milliseconds. */
+/** The approximate interval between faults of a process, in milliseconds. */
 const TROUBLE_INTERVAL_MS = 5000;
 
 const troubles = ["kill", "power-cut", "stop", "freeze", "cut off"] as const;
 
-/** What an instance is made with. */
+/** The settings of an instance. */
 export type StreamSettings = Pick<StreamOptions, "topology"> & Partial<StreamOptions>;
 
 export class StreamProcess extends Client {
@@ -35,7 +35,7 @@ export class StreamProcess extends Client {
     this.#settings = settings;
   }
 
-  /** Whoever reads the results knows whether the program gets on. */
+  /** The reader of the results checks that the program makes progress. */
   readonly isSettled = true;
 
   protected async act(): Promise<number> {
@@ -70,7 +70,7 @@ export class StreamProcess extends Client {
     if (!life.alive) return;
     const { context } = this.options;
     context.note(life.name, "fails");
-    // One that finds no cluster at its start says so, and whoever started it decides.
+    // An instance that finds no cluster at its start fails with an error, and its caller decides what to do.
     if (this.#hasBegun || !isPassing(error)) {
       const text = error instanceof Error ? error.stack ?? error.message : messageOf(error);
       context.world.findings.report("a program outlives the faults of its cluster", text);
@@ -90,7 +90,7 @@ export class StreamProcess extends Client {
     this.#running = null;
   }
 
-  /** Lets something happen to the process; returns how long that lasts, in milliseconds. */
+  /** Injects a fault into the process; returns how long the fault lasts, in milliseconds. */
   async #trouble(): Promise<number> {
     const { context, prng } = this.options;
     const { host } = this.#machine;

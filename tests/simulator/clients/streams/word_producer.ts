@@ -10,10 +10,10 @@ import type { ClientOptions } from "../client_context.ts";
 import { clientCluster, isPassing } from "./client_cluster.ts";
 import type { Word } from "./counting_program.ts";
 
-/** After this time a record may or may not be there. */
+/** After this timeout it is unknown whether a record was stored. */
 const DELIVERY_TIMEOUT_MS = 20_000;
 
-/** Where records go, and who knows of them. */
+/** The destination of the records, and the model that tracks them. */
 export interface WordPlan {
   readonly topic: string;
   readonly words: readonly string[];
@@ -34,7 +34,7 @@ export class WordProducer extends Client {
     this.#producer = new Producer(this.#cluster, { deliveryTimeoutMs: DELIVERY_TIMEOUT_MS });
   }
 
-  /** Whoever reads the counts knows whether records are stored. */
+  /** The reader of the counts checks that records are stored. */
   get isSettled(): boolean {
     return this.options.context.phase === "healed" || this.#isDone;
   }

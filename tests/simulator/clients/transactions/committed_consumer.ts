@@ -7,7 +7,7 @@ import type { ClientOptions } from "../client_context.ts";
 import { SessionClient } from "../client.ts";
 import { CommittedReader } from "./committed_reader.ts";
 
-/** A reader, and how far it must come in this round. */
+/** A reader, and the offset that it must reach in this round. */
 interface Following {
   readonly reader: CommittedReader;
   /** Where the log ended when the round began; -1 before that is known. */
@@ -36,7 +36,7 @@ export class CommittedConsumer extends SessionClient {
     return (phase !== "healed" || round === this.#round) && this.#behind.length === 0;
   }
 
-  /** Those that have not come as far as they must in this phase. */
+  /** The readers that have not reached their goal for this phase. */
   get #behind(): readonly Following[] {
     const isHealed = this.options.context.phase === "healed";
     return this.#followed.filter(({ reader, goal }) =>

@@ -15,7 +15,7 @@ const READ_COMMITTED = 1;
 export interface CommittedReaderOptions {
   readonly topic: KnownTopic;
   readonly partition: number;
-  /** Where the consumer is; "" for nowhere. */
+  /** The consumer's rack; "" for none. */
   readonly rackId: string;
 }
 
@@ -23,15 +23,15 @@ export class CommittedReader {
   readonly topic: KnownTopic;
   readonly partition: number;
   position = 0;
-  /** What the last answer of a leader said; -1 before the first. */
+  /** The value in the last response of a leader; -1 before the first. */
   highWatermark = -1;
   lastStableOffset = -1;
-  /** How often a leader has answered. */
+  /** The number of responses from leaders. */
   answers = 0;
   readonly #context: ClientContext;
   readonly #session: Session;
   readonly #rackId: string;
-  /** The follower that the leader has told to read from; -1 for none. */
+  /** The preferred read replica that the leader has named; -1 for none. */
   #follower = -1;
 
   constructor(context: ClientContext, session: Session, options: CommittedReaderOptions) {
@@ -46,7 +46,7 @@ export class CommittedReader {
     return `${this.topic.name}-${this.partition}`;
   }
 
-  /** Whether all is read, and nothing is open. */
+  /** Whether all records are read and no transaction is open. */
   get isAtEnd(): boolean {
     return this.highWatermark >= 0 && this.position >= this.highWatermark;
   }

@@ -1,6 +1,6 @@
 /**
- * Speaks to transaction coordinators and leaders as a producer with a transactional id does: with partitions that it
- * adds itself (KIP-98), or with an epoch for each transaction (KIP-890).
+ * Sends the requests of a transactional producer to transaction coordinators and leaders. It either adds partitions
+ * itself (KIP-98), or uses a new epoch for each transaction (KIP-890).
  */
 
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
@@ -26,7 +26,7 @@ export interface Position {
   readonly offset: number;
 }
 
-/** Temporary errors, after which the result is still open. */
+/** Temporary errors, after which the result is still unknown. */
 const TEMPORARY_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -200,7 +200,7 @@ export class TxnClient {
     });
   }
 
-  /** Retries while the result is open, as real producers do until `delivery.timeout.ms`. */
+  /** Retries while the result is unknown, as real producers do until `delivery.timeout.ms`. */
   async #persist(what: string, attempt: () => Promise<number | null>): Promise<Outcome> {
     const { platform: { timers }, prng } = this.#options;
     for (let left = 4 + prng.below(20); left > 0; left--) {

@@ -16,7 +16,7 @@ import { TxnClient } from "./txn_client.ts";
 /** The group whose positions the loops commit. */
 const GROUP = "loops";
 
-/** From where to where, and what is known of it. */
+/** The source and the destination of a loop, and the model that tracks it. */
 export interface LoopPlan {
   readonly from: KnownTopic;
   readonly partition: number;
@@ -42,7 +42,7 @@ export class TxnLoop extends SessionClient {
     this.#client = new TxnClient(options, options.name);
   }
 
-  /** In the end all that was committed has been processed. */
+  /** At the end, all committed records have been processed. */
   get isSettled(): boolean {
     return this.options.context.phase === "healed" || this.#isDone;
   }
@@ -66,8 +66,8 @@ export class TxnLoop extends SessionClient {
     if (!await this.#client.init(prng.pick([1000, 5000]))) return false;
     const position = await committedPosition(this.session, this.#plan);
     if (position === null) return false;
-    // A coordinator that does not know its successor yet answers with old offsets. Members of a group do not get them:
-    // to join, they need a coordinator that can write.
+    // A deposed coordinator returns stale offsets until it learns of its successor. Group members never get such
+    // offsets: to join, they need a coordinator that can write.
     if (!this.session.isWithCoordinator(GROUP)) {
       this.session.forgetCoordinator();
       return false;
@@ -125,7 +125,7 @@ export class TxnLoop extends SessionClient {
     return true;
   }
 
-  /** The process ends with its last request on the way: its successor must wait for the result. */
+  /** The process ends with its last request in flight: its successor must wait for the result. */
   #leave(): false {
     const client = this.#client;
     this.options.context.world.spawn(`${this.name} (last word)`, async () => {

@@ -60,7 +60,7 @@ export class TxnProducer extends Client {
     txn.isAsked = commits;
     const outcome = await client.end(commits);
     if (commits && outcome === "done") this.#onCommitted(txn);
-    // Records whose fate is unknown take new sequences.
+    // After records with an unknown result, the producer needs new sequences.
     if (!isWhole || outcome !== "done") this.#isReady = false;
   }
 
@@ -86,11 +86,11 @@ export class TxnProducer extends Client {
     const { context, prng, platform } = this.options;
     this.#client = new TxnClient(this.options, this.name);
     this.#isReady = false;
-    // No producer commits when it has not heard that all records are there.
+    // A producer commits only after all its records are acknowledged.
     if (prng.chance(0.5) || !isWhole) return old.close();
     context.world.spawn(`${this.name} (zombie)`, async () => {
       await platform.timers.sleep(prng.below(3000));
-      // The process that took over may have aborted it, or comes too late for that.
+      // The process that took over may have aborted the transaction, or may be too late for that.
       txn.isAsked = true;
       const isFenced = this.#isReady;
       const outcome = await old.end(true);

@@ -12,8 +12,8 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, 
 }
 
 /**
- * Whether the node needs several processes: there will be more than one broker, or removed ones still have data.
- * Throws {@link UsageError} when the config does not say what happens to those data.
+ * Whether the node needs several processes: there will be more than one broker, or removed brokers still have data.
+ * Throws {@link UsageError} when the config does not say what happens to that data.
  */
 export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
   if (!config.get("process.roles").includes("broker")) {

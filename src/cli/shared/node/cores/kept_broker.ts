@@ -1,4 +1,4 @@
-/** A broker of several on this machine, as it sees the process that keeps them. */
+/** One of several brokers on this machine: its view of the keeper, the process that supervises them. */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import { messageOf } from "../../../../core/errors.ts";
@@ -13,16 +13,19 @@ import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settin
 
 /** The keeper's messages to a broker on standard input, one JSON line each. */
 export type KeeperWord =
-  /** To the first broker: where the HTTP servers of the others are, by node id. */
+  /** To the first broker: the HTTP addresses of the other brokers, by node id. */
   | { readonly neighbours: readonly (readonly [number, Address])[] }
-  /** The ways to all brokers of this machine. */
+  /** The routes to all brokers of this machine. */
   | { readonly routes: readonly LocalRoute[] }
   /** The broker must leave its cluster permanently. */
   | "leave"
-  /** To the first broker, when all serve: it must apply the cluster file. */
+  /** To the first broker, once all brokers serve: apply the cluster file. */
   | "apply";
 
-/** Printed by a broker on standard output after the cluster file, and followed by the error in JSON, or by null. */
+/**
+ * A broker prints this on standard output after it has applied the cluster file, followed by the error in JSON, or by
+ * null.
+ */
 export const APPLIED = "applied ";
 
 /** Printed by a broker on standard output when it has left the cluster. */
@@ -32,13 +35,13 @@ export class KeptBroker {
   /** Its environment. */
   readonly process: Process;
   readonly core: number;
-  /** Whether it is to stay. */
+  /** Whether this broker should stay in the cluster. */
   readonly isWanted: boolean;
   /** Resolves when the keeper asks this broker to leave its cluster permanently. */
   readonly leaving: Promise<void>;
   /** The brokers that this one shares an HTTP port with. */
   readonly neighbours: Neighbours;
-  /** The current ways to the brokers of this machine. */
+  /** The current routes to the brokers of this machine. */
   routes: readonly LocalRoute[];
   readonly #place: MemberPlace;
   readonly #addresses = new Map<number, Address>();
@@ -60,7 +63,7 @@ export class KeptBroker {
     this.#place = place;
     this.leaving = this.#leaving.promise;
     this.neighbours = { key: place.key, addresses: place.core === 1 ? this.#addresses : null };
-    // Whatever ends the keeper ends its brokers.
+    // The brokers stop when the keeper ends, for any reason.
     void this.#follow().catch(() => {}).finally(() => kept.stop());
   }
 

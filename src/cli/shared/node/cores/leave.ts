@@ -10,10 +10,13 @@ import type { Run } from "../run.ts";
 import { LEFT } from "./kept_broker.ts";
 import { logsIn } from "./member_data.ts";
 
-/** A file in the first directory of a broker that has begun to leave, and that gets no new replicas since. */
+/**
+ * A marker file in the first directory of a broker that has begun to leave, and has received no new replicas since
+ * then.
+ */
 const LEAVING = ".sluice_leaving";
 
-/** Lets new replicas come again to a broker that had begun to leave, and is to stay after all. */
+/** Allows new replicas again on a broker that had begun to leave but must now stay. */
 export async function stayAfterAll(
   node: Pick<Node, "id" | "openClient">,
   run: Run,
@@ -41,7 +44,7 @@ const RETRY_MS = 10_000;
 const CHECK_INTERVAL_MS = 100;
 const MAX_CHECKS = 300;
 
-/** Resolves when nothing is left here and the cluster has forgotten this node, however long that takes. */
+/** Resolves when no replica is left on this broker and the cluster has unregistered this node; there is no timeout. */
 export async function leaveForGood(
   node: Pick<Node, "id" | "openClient">,
   run: Run,
@@ -66,7 +69,7 @@ export async function leaveForGood(
   try {
     await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
   } catch (error) {
-    // Only a broker that is to stay after all would miss it.
+    // The file matters only if the broker must stay after all.
     run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
   run.logger.info("moving all replicas to other brokers before leaving the cluster");

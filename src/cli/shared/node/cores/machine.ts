@@ -1,6 +1,6 @@
 /**
- * Runs the brokers of one machine, which look like one node from outside. Each is a process of this program with a
- * part of the partitions, and clients find them all by Metadata. The first one has the configured ports, the HTTP
+ * Runs the brokers of one machine, which look like one node from outside. Each broker is a process of this program with
+ * some of the partitions, and clients find them all by Metadata. The first broker has the configured ports, the HTTP
  * server and, where configured, the controller, like a single node. The others join it.
  */
 
@@ -37,7 +37,7 @@ export class Machine {
   readonly #members = new Map<number, Member>();
   /** The ready messages of the brokers, by core. */
   readonly #facts = new Map<number, Ready>();
-  /** The ways to the brokers, by core. */
+  /** The routes to the brokers, by core. */
   readonly #routes = new Map<number, readonly LocalRoute[]>();
   /** All brokers have been started. Those that failed are tried again. */
   #isStarted = false;
@@ -58,7 +58,7 @@ export class Machine {
     return this.#isStarted && !this.#isStopping;
   }
 
-  /** Resolves when all brokers serve that can. Throws when the first one cannot. */
+  /** Resolves when every broker that can start is serving. Throws when the first broker cannot start. */
   async start(): Promise<void> {
     this.#planRoutes();
     const first = this.#add(1);
@@ -68,7 +68,7 @@ export class Machine {
     this.#isStarted = true;
   }
 
-  /** Leaves the configured ports to those that they are for. */
+  /** Reserves the configured ports for their owners. */
   #reservePorts(): void {
     const http = httpWish(this.#config);
     const listeners = (["broker", "controller"] as const).flatMap((role) =>
@@ -81,7 +81,7 @@ export class Machine {
 
   /**
    * Chooses the ports of all brokers, or throws `UsageError`. The first broker starts its stream programs before the
-   * others serve, and these get their routes only once.
+   * other brokers serve, and the programs get their routes only once.
    */
   #planRoutes(): void {
     const hostName = this.#context.process.hostName();
@@ -136,7 +136,7 @@ export class Machine {
       this.#reservePorts();
       logger.info("restarting the brokers one at a time");
       for (const member of [...this.#members.values()].reverse()) {
-        // Others are being started anyway.
+        // Brokers that are not serving are being started anyway.
         if (member.isServing && !this.#isStopping) await member.restart();
       }
       await this.#grow();
@@ -149,7 +149,7 @@ export class Machine {
     }
   }
 
-  /** Ends all brokers in order, the first one last: the others hand over their partitions by its controller. */
+  /** Stops all brokers in order, the first one last: the others need its controller to hand over their partitions. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     const [first, ...others] = this.#members.values();
@@ -170,7 +170,7 @@ export class Machine {
     const { process, platform } = this.#context;
     const { logger } = this.#run;
     const hostName = process.hostName();
-    /** The config of its current process. */
+    /** The config of the broker's current process. */
     let own = this.#config;
     const member = new Member(core, {
       process,
@@ -199,7 +199,7 @@ export class Machine {
     return member;
   }
 
-  /** Ports that the system has chosen stay as they are when a broker starts again: clients know them. */
+  /** A broker keeps its system-assigned ports when it restarts, because clients know them. */
   #keepPorts(core: number, { listeners, http }: Ready): void {
     for (const wish of configuredListeners(this.#config, "broker")) {
       const address = listeners[wish.name];
@@ -209,7 +209,7 @@ export class Machine {
     if (core === 1 && wish !== null && http !== null) this.#ports.keep(core, wish, http.port);
   }
 
-  /** Tells all brokers new ways to one of them. Its earlier ways stay until others replace them. */
+  /** Sends all brokers the new routes to one broker. Its earlier routes stay until other routes replace them. */
   #route(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>
       routes.some((one) => isSameAddress(one.advertised, old.advertised));

@@ -18,9 +18,9 @@ import { type Ready, readyIn } from "../ready.ts";
 import { APPLIED, type KeeperWord, LEFT } from "./kept_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
 
-/** The pauses before a broker that has ended is started again. */
+/** The back-off before a broker that has exited is restarted. */
 const BACKOFF = { firstMs: 100, maxMs: 30_000 };
-/** How much longer than the flush of its logs an orderly end may take. */
+/** How much longer than the flush of its logs a graceful stop may take. */
 const STOP_GRACE_MS = 15_000;
 
 export interface MemberParts {
@@ -31,9 +31,9 @@ export interface MemberParts {
   readonly key: string;
   /** The settings and routes for each start. */
   plan(): Pick<MemberPlace, "settings" | "routes">;
-  /** Whether the configuration wants it now. */
+  /** Whether the current configuration includes this broker. */
   isWanted(): boolean;
-  /** It serves, for the first time or again. */
+  /** Called when the broker serves, after its first start or a restart. */
   onReady(facts: Ready): void;
   /** `log.close.timeout.ms`. */
   readonly closeTimeoutMs: number;
@@ -46,13 +46,16 @@ export class Member {
   #child: ChildProcess | null = null;
   #isServing = false;
   #hasServed = false;
-  /** Nothing is left in its directories, and the cluster has forgotten it. */
+  /** Whether the broker's directories are empty and the cluster has unregistered it. */
   #hasLeft = false;
-  /** Resolves when it has left its cluster permanently; null unless it was asked to. */
+  /** Resolves when the broker has left its cluster permanently; null unless it was asked to leave. */
   #left: PromiseWithResolvers<void> | null = null;
-  /** Resolves with the error of the cluster file, or null; null unless it was asked to apply it. */
+  /**
+   * Resolves with the error of the cluster file, or null. The field is null unless the broker was asked to apply the
+   * file.
+   */
   #applied: PromiseWithResolvers<string | null> | null = null;
-  /** Settled when it serves the next time. */
+  /** Settles the next time that the broker serves. */
   #next = Promise.withResolvers<void>();
 
   constructor(core: number, parts: MemberParts) {
@@ -82,7 +85,7 @@ export class Member {
     await this.#next.promise;
   }
 
-  /** Stops it cleanly and starts it again; resolves when it serves, or is stopped meanwhile. */
+  /** Stops the broker cleanly and starts it again; resolves when it serves, or is stopped in the meantime. */
   async restart(): Promise<void> {
     this.#next = Promise.withResolvers();
     this.#supervisor?.restart();
@@ -90,8 +93,8 @@ export class Member {
   }
 
   /**
-   * Asks it to move its replicas to other brokers, leave its cluster and exit, also across restarts. Never resolves
-   * when it is stopped before that.
+   * Asks the broker to move its replicas to other brokers, leave its cluster and exit; the request survives restarts.
+   * Never resolves if the broker is stopped before it has left.
    */
   async leave(): Promise<void> {
     this.#left ??= Promise.withResolvers();
@@ -99,7 +102,9 @@ export class Member {
     await this.#left.promise;
   }
 
-  /** Asks it to apply the cluster file, also across restarts. Throws `CommandError` when that fails. */
+  /**
+   * Asks the broker to apply the cluster file; the request survives restarts. Throws `CommandError` when that fails.
+   */
   async apply(): Promise<void> {
     this.#applied = Promise.withResolvers();
     this.say("apply");

@@ -1,11 +1,14 @@
-/** Where the brokers of a machine keep their data: the first one in the configured directories, the others within them. */
+/**
+ * The data directories of a machine's brokers: the first broker uses the configured directories, and the others use
+ * subdirectories of them.
+ */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import { partitionIn } from "../../../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../../../log/files/file_names.ts";
 import type { Disk } from "../../../../platform/disk.ts";
 
-/** The directory with those of the other brokers. No partition has such a name. */
+/** The directory that contains the directories of the other brokers. No partition has such a name. */
 const MEMBERS = "cores";
 const METADATA_LOG = "__cluster_metadata-0";
 
@@ -19,19 +22,19 @@ export function memberDirectory(directory: string, core: number): string {
   return core === 1 ? directory : `${directory}/${MEMBERS}/${core}`;
 }
 
-/** The brokers beside the first one that have directories within those of a config, in ascending order. */
+/** The brokers, other than the first, that have subdirectories in the directories of a config, in ascending order. */
 export function otherCores(config: BrokerConfig, disk: Disk): readonly number[] {
   return coresIn(config.get("metadata.log.dir") ?? directoriesOf(config)[0]!, disk);
 }
 
-/** The same for one directory of the first broker. */
+/** The other brokers that have a subdirectory in one directory of the first broker. */
 export function coresIn(home: string, disk: Disk): readonly number[] {
   if (!disk.exists(`${home}/${MEMBERS}`)) return [];
   const names = disk.list(`${home}/${MEMBERS}`).map(({ name }) => name);
   return names.filter((name) => /^\d+$/.test(name)).map(Number).sort((one, other) => one - other);
 }
 
-/** The logs in a broker's directories that hold records of topics, also those that the cluster does not know. */
+/** The logs in a broker's directories that hold records of topics, including logs that the cluster does not know. */
 export function logsIn(directories: readonly string[], disk: Disk): string[] {
   return directories.filter((directory) => disk.exists(directory)).flatMap((directory) => {
     const isLog = (name: string) =>
@@ -53,7 +56,7 @@ export async function removeData(config: BrokerConfig, core: number, disk: Disk)
       kept.push(nameOfKept(directory, disk));
       disk.rename(directory, kept.at(-1)!);
     }
-    // Apache Kafka opens no directory with others in it that are not partitions.
+    // Apache Kafka does not open a log directory with subdirectories that are not partitions.
     if (disk.exists(`${home}/${MEMBERS}`) && disk.list(`${home}/${MEMBERS}`).length === 0) {
       disk.remove(`${home}/${MEMBERS}`);
     }

@@ -9,26 +9,26 @@ import type { Address } from "../../../../platform/network/network.ts";
 import { directoriesOf, memberDirectory } from "./member_data.ts";
 import type { Ports, PortWish } from "./ports.ts";
 
-/** Configs over the common ones; null takes one away. */
+/** Configs that override the common ones; null removes a config. */
 export type MemberSettings = Readonly<Record<string, string | null>>;
 
 /** The settings of a broker process, as JSON in an environment variable. */
 export interface MemberPlace {
-  /** The first broker is 1: it is the node that there would be without the others. */
+  /** The first broker is 1: it is the node that would exist without the others. */
   readonly core: number;
   readonly settings: MemberSettings;
-  /** Whether the configuration wants it; otherwise it will be asked to leave. */
+  /** Whether the configuration includes this broker; otherwise it will be asked to leave. */
   readonly isWanted: boolean;
-  /** The ways to the brokers of this machine that are known at its start. */
+  /** The routes to the brokers of this machine that are known when this broker starts. */
   readonly routes: readonly LocalRoute[];
   /** The secret that the brokers share. */
   readonly key: string;
 }
 
-/** The variable in which a broker finds its place. */
+/** The environment variable with the settings of a broker process. */
 export const MEMBER_VARIABLE = "SLUICE_KEPT_BROKER";
 
-/** The config with other settings over its own. */
+/** The config, overridden by other settings. */
 export function withSettings(config: BrokerConfig, settings: MemberSettings): BrokerConfig {
   const statics = new Map(config.statics);
   for (const [name, text] of Object.entries(settings)) {
@@ -56,7 +56,7 @@ export function firstSettings(config: BrokerConfig, ports: Ports): MemberSetting
   return settings;
 }
 
-/** The listeners of another broker than the first. */
+/** The listeners of a broker other than the first. */
 export function listenerSettings(config: BrokerConfig, core: number, ports: Ports): MemberSettings {
   const listeners = configuredListeners(config, "broker").map((one) => ({
     ...one,
@@ -74,7 +74,7 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
   };
 }
 
-/** Another broker has its own id, ports and directories, and joins the first one, which is at `first`. */
+/** Each further broker has its own id, ports and directories, and joins the first broker, whose address is `first`. */
 export function otherSettings(
   config: BrokerConfig,
   core: number,
@@ -91,7 +91,7 @@ export function otherSettings(
     "ephemeral": "false",
     "log.dirs": directoriesOf(config).map((one) => memberDirectory(one, core)).join(),
     "metadata.log.dir": metadata === null ? null : memberDirectory(metadata, core),
-    // Only the first broker requests it there.
+    // Only the first broker sends requests to this address.
     "http.listen": httpWish(config) === null ? "off" : "127.0.0.1:0",
     "http.tls": "false",
     "schema.registry.listeners": null,

@@ -1,6 +1,6 @@
 /**
- * The ports of a machine's brokers. The first broker has the configured ones, where every client may begin; the others
- * have the next free ones above them. All keep theirs when they start again.
+ * The ports of a machine's brokers. The first broker has the configured ports, which every client can use to bootstrap;
+ * the others have the next free ports above them. All brokers keep their ports when they restart.
  */
 
 import { UsageError } from "../../../../core/errors.ts";
@@ -23,7 +23,7 @@ export class Ports {
     this.#network = network;
   }
 
-  /** Leaves ports to others that are configured to have them. */
+  /** Reserves ports that are configured for other uses. */
   reserve(ports: Iterable<number>): void {
     for (const port of ports) this.#taken.add(port);
   }

@@ -10,8 +10,8 @@ import { type LocalRoute, localRoute } from "../../../../platform/network/local_
 import type { Ready } from "../ready.ts";
 
 /**
- * The routes to the listeners of a node with this config. Before the node is `ready`, those on ports that the system
- * chooses are missing.
+ * The routes to the listeners of a node with this config. Before the node is `ready`, the routes to system-assigned
+ * ports are missing.
  */
 export function routesTo(
   config: BrokerConfig,

@@ -1,4 +1,7 @@
-/** The command that runs several brokers on one machine as it would run one: it starts them, and ends with one signal. */
+/**
+ * Runs several brokers on one machine in the same way as a single broker: the command starts them, and one signal stops
+ * them.
+ */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import type { Process } from "../../../../platform/process.ts";

@@ -85,7 +85,7 @@ class Share {
     }
   }
 
-  /** Moves its last partition to a subscriber that has at least two fewer; false when there is none. */
+  /** Moves this subscriber's last partition to a subscriber that has at least two fewer; false when there is none. */
   giveOne(byTopic: ReadonlyMap<Uuid, Sharing<Share>>): boolean {
     const asked = new Set<Uuid>();
     for (let index = this.#places.length - 1; index >= 0; index--) {
@@ -109,7 +109,7 @@ class Share {
   }
 }
 
-/** Moves partitions until no member has two more than another that could take one. */
+/** Moves partitions until no member has two more partitions than another member that could take one of them. */
 function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Share>>): void {
   const sharings = new Set(byTopic.values());
   for (let isLevel = false; !isLevel;) {

@@ -36,7 +36,7 @@ export function reconcile(member: ConsumerMember, goal: Goal): ConsumerMember {
   return goal.isNewSubscription ? dropUnsubscribed(member, goal) : member;
 }
 
-/** Whether a member may still hold any of `partitions`, as one without a report may. */
+/** Whether a member may still own any of `partitions`; true for a member that reports no list. */
 function holdsAny(held: NamedPartitions | null, partitions: Owned): boolean {
   if (held === null) return true;
   return held.some((topic) => topic.partitions.some((one) => partitions.get(topic.topicId)?.has(one)));
@@ -75,7 +75,9 @@ function advance(member: ConsumerMember, goal: Goal): ConsumerMember {
   };
 }
 
-/** Partitions of topics that the member no longer subscribes to go at once, whatever the next assignment says. */
+/**
+ * Partitions of topics that the member no longer subscribes to are removed at once, regardless of the next assignment.
+ */
 function dropUnsubscribed(member: ConsumerMember, goal: Goal): ConsumerMember {
   const assigned = new Map(member.assigned);
   const revoking = new Map(member.revoking);

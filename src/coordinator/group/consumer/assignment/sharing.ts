@@ -6,7 +6,7 @@ export class Sharing<Share extends { readonly size: number }> {
   #least = 0;
   #from: number;
 
-  /** `shares` has at least one. */
+  /** `shares` must not be empty. */
   constructor(shares: readonly Share[]) {
     this.#shares = shares;
     this.#from = shares.length;

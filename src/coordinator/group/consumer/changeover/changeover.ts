@@ -1,7 +1,7 @@
 /**
- * Groups that change their protocol while their members are replaced one by one (KIP-848). The first member of the
- * consumer protocol converts a classic group, in which the other members continue as they are. When the last such
- * member leaves, the remaining ones form a classic group again.
+ * Groups that change their protocol while their members are replaced one by one (KIP-848). The first member that uses
+ * the consumer protocol converts a classic group; the other members continue unchanged. When the last consumer-protocol
+ * member leaves, the remaining members form a classic group again.
  */
 
 import { sum } from "../../../../core/collections/lists.ts";
@@ -23,7 +23,7 @@ import type { NamedPartitions } from "../assignment/reconcile.ts";
 import { type FoundGroup, type Refusal, refuse } from "../refusals.ts";
 import { currentRecord, groupRecord, memberRecord, targetRecord, targetsRecord } from "../records/records.ts";
 
-/** A classic group with members as one of the consumer protocol, for the first member that speaks it. */
+/** Converts a non-empty classic group to a consumer group, for the first member that uses the consumer protocol. */
 export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGroup | Refusal {
   const { groupId, members, generationId } = classic;
   const { consumer } = shard.config;
@@ -81,8 +81,8 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
 }
 
 /**
- * A cooperative member (KIP-429) reads the partitions that it had at its last join until it has revoked them, also when
- * the leader has assigned them to nobody. They are free when the member joins again without them.
+ * A cooperative member (KIP-429) keeps reading the partitions from its last join until it has revoked them, even if the
+ * leader has assigned them to nobody. They become free when the member rejoins without them.
  */
 function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
   const unassigned = held.map(({ topicId, partitions }) => ({
@@ -132,10 +132,10 @@ export function downgrade(
   const assignments = new Map(
     Array.from(classic.members.values(), (member) => [member.memberId, member.assignment]),
   );
-  // All classic members are in one record; those of a consumer group have their own.
+  // A classic group stores all members in one record; in a consumer group each member has its own records.
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
-  // No leader has made these assignments, and they may leave out partitions. The record names none, so that a
-  // coordinator that loads it rebalances too.
+  // No leader made these assignments, and they may omit partitions. The record names no leader, so that a coordinator
+  // that loads it rebalances too.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
     // The log has refused the records.
@@ -147,7 +147,7 @@ export function downgrade(
   return true;
 }
 
-/** More than a member takes in the record of its group. */
+/** An upper bound for a member's size in its group's record. */
 function mostBytesOf(member: Member): number {
   const { memberId, clientId, clientHost, groupInstanceId, protocols, assignment } = member;
   const texts = `${memberId}${clientId}${clientHost}${groupInstanceId ?? ""}`;
@@ -157,7 +157,7 @@ function mostBytesOf(member: Member): number {
 
 /** Of one UTF-16 unit. */
 const MAX_UTF8_BYTES = 3;
-/** Of the numbers and lengths beside a member's texts. */
+/** The size of the numbers and length prefixes that accompany a member's strings. */
 const OTHER_BYTES = 64;
 
 function classicOf(

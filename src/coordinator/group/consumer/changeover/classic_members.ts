@@ -18,7 +18,7 @@ import { isRefusal } from "../refusals.ts";
 import { awaitRejoin, keepAlive } from "../removal.ts";
 import { planStep, subscriptionOf } from "../step.ts";
 
-/** JoinGroup. `protocols` are the request's, in memory of our own. */
+/** JoinGroup. `protocols` is our own copy of the request's protocols. */
 export function joinConsumerGroup(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -47,7 +47,7 @@ export function joinConsumerGroup(
   if (typeof admitted === "number") return answer(admitted);
   if (isRefusal(admitted)) return answer(admitted.errorCode);
   const held = withIds(subscription.ownedPartitions ?? [], topics);
-  // It was removed, and other members may own its partitions now, so it must give them up first.
+  // The member was removed, and other members may own its partitions now, so it must give them up first.
   if (admitted.isNew && admitted.replaces === null && held.length > 0) {
     return answer(ErrorCode.UNKNOWN_MEMBER_ID);
   }

@@ -14,7 +14,10 @@ import type { Decoded, Message } from "../../../../protocol/schema.ts";
 import type { Owned } from "../consumer_group.ts";
 import type { NamedPartitions } from "../assignment/reconcile.ts";
 
-/** Null when the bytes are something else. A version that is too new begins like the newest that is known. */
+/**
+ * Null when the bytes are not such a message. An unknown newer version begins with the fields of the newest known
+ * version.
+ */
 function decode<M extends Message>(message: M, bytes: Uint8Array): Decoded<M> | null {
   try {
     const reader = new ByteReader(bytes);
@@ -50,7 +53,7 @@ export function writeAssignment(owned: Owned, topics: TopicsImage, metadata: Uin
   return writer.toBytes();
 }
 
-/** Partitions of topics by name, as the broker names them: each topic once, and none that is gone. */
+/** Converts partitions from topic names to topic ids: each topic once, without deleted topics. */
 export function withIds(
   named: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
   topics: TopicsImage,

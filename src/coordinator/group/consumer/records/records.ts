@@ -1,4 +1,4 @@
-/** The records of `__consumer_offsets` that make a consumer group: how they are built, and what they do. */
+/** Builds and applies the `__consumer_offsets` records of a consumer group. */
 
 import type { Uuid } from "../../../../core/ids.ts";
 import type { Long } from "../../../../core/bytes/long.ts";
@@ -46,7 +46,7 @@ export function patternRecord(
   return {
     type: "pattern",
     key: { groupId, regularExpression: pattern },
-    // The version is that of the metadata in Kafka, which looks again after a take-over.
+    // In Kafka this is the metadata's version; Kafka looks the topics up again after a take-over.
     value: { topics: [...topics], version: 0, timestamp: timestampMs },
   };
 }
@@ -167,7 +167,7 @@ function applyCurrent(
   });
 }
 
-/** Before Kafka 4.3 the epochs were not stored: the member's own is no older than any of them. */
+/** Before Kafka 4.3 the assignment epochs were not stored. The member epoch is at least as new as any of them. */
 function readPartitions(
   topics: ConsumerGroupCurrentMemberAssignmentValue["assignedPartitions"],
   memberEpoch: number,

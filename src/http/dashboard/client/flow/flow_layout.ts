@@ -1,6 +1,6 @@
 /**
- * Where things are in the picture of the flow: producers on the left, topics with their partitions in the middle,
- * groups on the right. Heights are in proportion to records a second, but nothing is too thin to be seen.
+ * The layout of the flow diagram: producers on the left, topics with their partitions in the middle, groups on the
+ * right. Heights are proportional to records per second, but nothing is too thin to be seen.
  */
 
 import { sum } from "../../../../core/collections/lists.ts";

@@ -34,7 +34,7 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
 /** A topic, a broker or all brokers. */
 interface Owner {
   readonly address: string;
-  /** The `source` of the configs that are set for it, and the words for that. */
+  /** The `source` of the configs that are set for this owner, and its label. */
   readonly source: string;
   readonly words: string;
 }

@@ -67,7 +67,7 @@ export function Note({ tone = "plain", children }: { tone?: Tone; children: Comp
   return <div class={`note ${tone}`} role={tone === "bad" ? "alert" : undefined}>{children}</div>;
 }
 
-/** Nothing is there yet, and what to do about it. */
+/** An empty state, with advice on what to do. */
 export function Empty({ title, children }: { title: string; children?: ComponentChildren }) {
   return (
     <div class="empty">
@@ -77,7 +77,7 @@ export function Empty({ title, children }: { title: string; children?: Component
   );
 }
 
-/** The answer of a request, its error, or that it is loading. */
+/** Shows a request's response, its error, or a loading state. */
 export function Loaded<T>(
   { of: { answer, problem }, children }: { of: Answer<T>; children: (answer: T) => ComponentChildren },
 ) {
@@ -89,13 +89,13 @@ export function Loaded<T>(
   );
 }
 
-/** A row of figures that matter. */
+/** A row of key figures. */
 export function Figures(
   { items }: {
     items: readonly {
       readonly label: string;
       readonly value: string | number;
-      /** Stands behind the value, in small letters. */
+      /** Shown after the value, in small letters. */
       readonly unit?: string;
       readonly tone?: Tone | undefined;
     }[];

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** A line chart over the last hour, or less that moves with every pulse. */
+/** A line chart of the last hour or less, which moves with every pulse. */
 
 import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -23,13 +23,13 @@ export interface ChartProps {
   readonly lines: readonly Line[];
   readonly format: (value: Sample | undefined) => string;
   readonly height?: number;
-  /** Where lines across may be: anywhere, at whole numbers, or at powers of two for bytes. */
+  /** The allowed positions of horizontal grid lines: anywhere, at whole numbers, or at powers of two for bytes. */
   readonly steps?: "any" | "whole" | "binary";
   /** Fills the area below the first line. */
   readonly filled?: boolean;
 }
 
-/** How much time is drawn while little is known yet, in seconds. */
+/** The time range in seconds that is drawn while there is little data. */
 const LEAST_S = 45;
 const spans = [[60, "1 h"], [15, "15 min"], [3, "3 min"]] as const;
 const LONGEST = spans[0][0];
@@ -86,7 +86,7 @@ function Legend(
 
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
-  /** The plot with the lines that it was made for: those of the next rendering may come before its plot. */
+  /** The plot and the lines that it was created for: the next rendering's lines may arrive before its plot. */
   const drawn = useRef<{ readonly plot: uPlot; readonly lines: readonly Line[] } | null>(null);
   const pointed = useSignal<number | null>(null);
   const shape = lines.map(({ series }) => series).join("|");

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** Dialogs: forms that do something, and the question before something is deleted. */
+/** Dialogs: forms for actions, and the confirmation before a deletion. */
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -21,7 +21,7 @@ export function FormDialog(
     wide?: boolean;
     /** The label of the button that closes it. */
     closing?: string;
-    /** Submits the form. An error is shown in the dialog, which closes otherwise, unless the result is "stay". */
+    /** Submits the form. On an error the dialog shows it; otherwise the dialog closes, unless the result is "stay". */
     onSubmit: () => Promise<void | "stay">;
     onClose: () => void;
     children: ComponentChildren;
@@ -96,7 +96,7 @@ export function DialogButton(
   );
 }
 
-/** A button that asks before it sends a request without further input. */
+/** A button that asks for confirmation, then sends a request that needs no further input. */
 export function ConfirmButton(
   { label, name, look = "compact danger", run, children }: {
     label: string;
@@ -117,7 +117,7 @@ export function ConfirmButton(
   );
 }
 
-/** Deletes what is at an address after the user has typed its name, and opens the list of those that are left. */
+/** Deletes the resource at an address after the user has typed its name, and opens the list of the remaining ones. */
 export function DeleteDialog(
   { title, name, address, list, onClose, children }: {
     title: string;

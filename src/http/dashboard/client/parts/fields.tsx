@@ -42,7 +42,7 @@ export function TextField(
     <Field id={id} label={label} hint={hint} class={look}>
       <input
         {...input}
-        // Preact has a type for the attributes of each of these, and none for all.
+        // Preact has an attribute type for each input type, but no common one.
         type={type as "text"}
         id={id}
         class="input"

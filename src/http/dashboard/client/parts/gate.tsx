@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The sign for a replica: full where its broker leads, open where it follows, dashed where it is not in sync. */
+/** The symbol for a replica: filled for a leader, open for a follower, dashed when it is out of sync. */
 
 import type { ComponentChildren } from "preact";
 import type { PartitionView } from "../state/view.ts";

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** Tables: any one, one that is described by its columns, and one that the reader can sort. */
+/** Tables: a generic table, a table described by its columns, and a sortable table. */
 
 import type { ComponentChildren } from "preact";
 import { visible } from "../../../../core/text/visible.ts";
@@ -50,7 +50,7 @@ interface RowsProps<T> {
   readonly label: string;
   readonly class?: string;
   readonly rows: readonly T[];
-  /** What tells a row from the others. */
+  /** The key that identifies a row. */
   readonly keyOf: (row: NoInfer<T>) => string | number;
 }
 
@@ -79,13 +79,13 @@ export interface SortableColumn<T> extends Head {
   readonly id: string;
   /** The value to sort by. */
   value(row: T): string | number;
-  /** What is shown, if it is not the value. */
+  /** The cell's content, if it differs from the value. */
   cell?(row: T): ComponentChildren;
 }
 
 /**
- * A table that its heads sort. The address has the order, such as `-lag` for the largest lag first; `order` is that of
- * an address without one. Numbers start with the largest.
+ * A table that is sorted by its column headers. The URL holds the order, such as `-lag` for the largest lag first;
+ * `order` is the default. Numbers start with the largest.
  */
 export function SortedTable<T>(
   { rows, columns, order, most = Infinity, ...others }: RowsProps<T> & {

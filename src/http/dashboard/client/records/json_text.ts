@@ -1,4 +1,4 @@
-/** JSON made readable without reading it as values, so that long numbers keep all their digits. */
+/** Formats JSON without parsing its values, so that long numbers keep all their digits. */
 
 import { checkNesting } from "../../../../core/text/exact_json.ts";
 

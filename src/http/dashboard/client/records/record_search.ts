@@ -16,12 +16,12 @@ export const ALL = "all";
 /** Starts with new records. */
 export const FOLLOW = "follow";
 const NEWEST = "newest";
-/** Fields that the address and REST have unchanged. */
+/** Fields that are passed unchanged to the URL and to REST. */
 const TERMS = ["key", "value", "filter", "keyAs", "valueAs"] as const;
 
 type Query = Readonly<Record<string, string>>;
 
-/** How far a search is: records read, and offsets covered of all. */
+/** The progress of a search: the records read, and the offsets covered out of the total. */
 export interface Progress {
   readonly scanned: number;
   readonly covered: number;

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** Records in rows; one opens to show everything of it. */
+/** A table of records; a row expands to show the whole record. */
 
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
@@ -17,7 +17,7 @@ function preview(text: string | null): string {
   return visibleLines((text ?? "null").slice(0, PREVIEW).replaceAll("\r\n", "\n"));
 }
 
-/** Whether a click was meant for the row: not for a button in it, and not to mark text that is to be copied. */
+/** Whether a click was meant for the row, and not for a button in it or to select text for copying. */
 function isForRow(event: MouseEvent): boolean {
   const isMarking = getSelection()?.isCollapsed === false;
   return !isMarking && (event.target as Element).closest("button, a") === null;

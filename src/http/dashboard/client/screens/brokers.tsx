@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The topology: brokers in their racks, and which of them holds what. */
+/** The topology: brokers in their racks, and what each broker holds. */
 
 import { bytes, count } from "../format.ts";
 import { Bar, Chip, Empty, PageHead, Panel } from "../parts/basics.tsx";
@@ -82,7 +82,7 @@ function BrokerCard({ broker }: { broker: BrokerView }) {
 export function Brokers() {
   const brokers = brokerViews.value;
   const machines = new Set(brokers.map(({ host }) => host)).size;
-  // Without racks a machine with several brokers is one.
+  // Without configured racks, a machine with several brokers counts as a rack.
   const isRack = machines > 1 && machines < brokers.length;
   const racks = Map.groupBy(brokers, ({ rack, host }) => rack ?? (isRack ? host : NO_RACK));
   return (

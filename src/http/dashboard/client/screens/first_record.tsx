@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** How to begin, on a cluster that holds nothing. */
+/** Getting-started instructions for an empty cluster. */
 
 import { Empty, Panel } from "../parts/basics.tsx";
 import { brokerViews } from "../state/view.ts";

@@ -11,10 +11,10 @@ import { goTo } from "../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
 
-/** The busiest are drawn; more would be a knot. */
+/** Only the busiest topics are drawn; more would be unreadable. */
 const MAX_TOPICS = 10;
 const MAX_GROUPS = 10;
-/** Below this width names stand alone, in pixels. */
+/** Below this width in pixels, only the names are shown. */
 const NARROW = 560;
 
 function busiest(topics: readonly TopicView[]): readonly TopicView[] {
@@ -63,7 +63,7 @@ function TopicBox({ box, isNarrow }: { box: FlowTopicBox; isNarrow: boolean }) {
   );
 }
 
-/** Where the topics of a group are on average, so that bands cross little; -1 when none of them is drawn. */
+/** The average position of a group's topics, so that few bands cross; -1 when none of its topics is drawn. */
 function placeOf(read: readonly string[], topics: readonly TopicView[]): number {
   const places = read.map((name) => topics.findIndex((topic) => topic.name === name)).filter((place) =>
     place >= 0

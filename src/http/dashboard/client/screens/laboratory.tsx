@@ -14,7 +14,7 @@ import { PartitionMap } from "./partition_map.tsx";
 
 interface Deed {
   readonly label: string;
-  /** What will happen, before it does. */
+  /** The action's effect, shown in advance. */
   readonly effect: string;
   readonly isHarsh: boolean;
 }

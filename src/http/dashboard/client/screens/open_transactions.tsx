@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** Transactions that are open for long, and which committed reads wait for them; nothing while there are none. */
+/** Long-running open transactions, and the committed reads that wait for them; nothing while there are none. */
 
 import type { BlockedPartition } from "../../../../admin/open_transactions.ts";
 import type { TransactionPicture } from "../../picture.ts";

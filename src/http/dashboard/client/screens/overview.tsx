@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** How the cluster is, at one glance. */
+/** The state of the cluster at a glance. */
 
 import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
 import { Chip, Empty, Figures, PageHead, Panel } from "../parts/basics.tsx";

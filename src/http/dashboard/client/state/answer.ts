@@ -1,32 +1,32 @@
-/** What a component asks of the node while it is shown. */
+/** The requests that a component sends to the node while it is shown. */
 
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
 import { request } from "../api.ts";
 
-/** Brokers learn of a change a moment after the controller has acknowledged it, in milliseconds. */
+/** The delay in milliseconds between the controller's acknowledgement of a change and the brokers learning of it. */
 const SETTLE_MS = 700;
 
 interface AskOptions {
-  /** Asks again and again, at this interval. */
+  /** Repeats the request at this interval. */
   readonly everyMs?: number;
-  /** Asks again whenever this changes. */
+  /** Repeats the request whenever this value changes. */
   readonly after?: unknown;
 }
 
 export interface Answer<T> {
-  /** The last answer; null before the first one. */
+  /** The last response; null before the first one. */
   readonly answer: T | null;
-  /** Why there was none, for the reader; null when there was one. */
+  /** The error message for the user; null when the request succeeded. */
   readonly problem: string | null;
-  /** Asks again after a change: now, and when the brokers know of it. */
+  /** Repeats the request after a change: now, and again when the brokers know of the change. */
   askAgain(): void;
 }
 
-/** Asks for `address` as soon as there is one, and again when it changes. */
+/** Requests `address` as soon as it is set, and again when it changes. */
 export function useAnswer<T>(address: string | null, { everyMs, after }: AskOptions = {}): Answer<T> {
-  // Each result has its address, so that a screen never shows the data of the one before it.
+  // Each result is stored with its address, so that a screen never shows the previous address's data.
   const last = useSignal<
     { readonly address: string; readonly answer: T | null; readonly problem: string | null } | null
   >(null);

@@ -43,7 +43,7 @@ export function latestRate(series: string): number {
 const HIDDEN_MS = 20_000;
 /** A stream without events for this long counts as dead, in milliseconds. */
 const SILENCE_MS = 5_000;
-/** How long to wait before asking again after the stream broke, in milliseconds. */
+/** The delay before reconnecting after the stream broke, in milliseconds. */
 const RETRY_MS = 1_000;
 const FIRST_RETRY_MS = 50;
 
@@ -80,7 +80,7 @@ function open(): void {
     problem.value = (JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail;
     connection.value = "lost";
   });
-  // Browsers stop retrying after an answer other than 200, such as that of a proxy without a broker.
+  // Browsers stop retrying after a status other than 200, for example from a proxy without a broker.
   stream.onerror = giveUp;
 }
 
@@ -94,7 +94,7 @@ function takePulse(next: Pulse): void {
       groups.value = next.groups.map((one) => ({ ...one, ends: one.ends ?? [], lags: one.lags ?? [] }));
     }
     if (next.storage !== null) storage.value = next.storage;
-    // During an upgrade an older node, which does not send them, may answer.
+    // During an upgrade the response may come from an older node, which sends no transactions.
     transactions.value = next.transactions ?? transactions.value;
     pulse.value = next;
     if (layout.value !== null) history.add(layout.value, next);

@@ -1,4 +1,4 @@
-/** Where in the dashboard the reader is: the fragment of the address, so that links and the back button work. */
+/** The user's location in the dashboard, kept in the URL fragment so that links and the back button work. */
 
 import { type Signal, signal, useSignal, useSignalEffect } from "@preact/signals";
 

@@ -28,7 +28,7 @@ export function chooseTheme(next: Theme): void {
     if (next === "system") localStorage.removeItem(KEY);
     else localStorage.setItem(KEY, next);
   } catch {
-    // A browser that keeps nothing still shows the chosen colours until the page is left.
+    // A browser without storage still shows the chosen colours until the user leaves the page.
   }
   colours.value++;
 }
@@ -39,8 +39,8 @@ export function startTheme(): void {
 }
 
 /**
- * A colour of the style sheet, such as `--water`. The build has replaced light-dark(), so that it is one that a canvas
- * knows.
+ * A colour of the style sheet, such as `--water`. The build has replaced light-dark(), so a canvas understands the
+ * value.
  */
 export function colour(name: string): string {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim();

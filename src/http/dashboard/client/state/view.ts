@@ -1,4 +1,4 @@
-/** What screens draw, put together from the layout and the newest pulse. */
+/** The data for the screens, combined from the layout and the newest pulse. */
 
 import { computed } from "@preact/signals";
 import type {
@@ -20,7 +20,7 @@ export interface BrokerView extends BrokerLayout {
   /** Without internal topics, as everywhere by default. */
   readonly leaders: number;
   readonly replicas: number;
-  /** Of topics that Kafka keeps for itself. */
+  /** The leaders of Kafka's internal topics. */
   readonly internalLeaders: number;
   readonly internalReplicas: number;
   /** Replicas here that are not in sync, of all topics. */

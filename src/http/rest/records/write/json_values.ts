@@ -1,6 +1,6 @@
 /**
  * Bytes in JSON, in the same form as `sluice produce` and `sluice consume` with `--format json`: a string stands for
- * its UTF-8 bytes, any other value for its JSON text; bytes that are no text are base64 in another field.
+ * its UTF-8 bytes, any other value for its JSON text; bytes that are not text are base64 in another field.
  */
 
 import { isUtf8 } from "node:buffer";
@@ -15,7 +15,7 @@ import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
 /** Parsing more as JSON would keep the broker busy for too long. */
 const MAX_PARSED_BYTES = 4_194_304;
 
-/** How bytes are shown: as text where they are UTF-8, as JSON where they are that too, or always as base64. */
+/** How bytes are shown: as text if they are UTF-8, as JSON if they are also valid JSON, or always as base64. */
 export const valueFormats = ["text", "json", "base64"] as const;
 export type ValueFormat = (typeof valueFormats)[number];
 
@@ -45,7 +45,7 @@ function base64Bytes(name: string, text: string): Uint8Array {
   return bytes;
 }
 
-/** Bytes as the field `name`, or as its twin when they are no text. */
+/** Bytes as the field `name`, or as its base64 variant when they are not text. */
 export function shownBytes(
   name: string,
   bytes: Uint8Array | null,

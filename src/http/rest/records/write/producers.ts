@@ -21,11 +21,11 @@ export const MAX_RECORD_BYTES = 104_857_600;
 
 const options: Partial<ProducerOptions> = {
   lingerMs: 0,
-  // While a batch is on its way, the next one fills.
+  // While a batch is in flight, the next one fills.
   maxInFlight: 2,
   isShared: true,
   batchBytes: 262_144,
-  // The broker knows what each topic takes.
+  // The broker knows each topic's size limit.
   maxRequestBytes: MAX_RECORD_BYTES,
   bufferBytes: 67_108_864,
   requestTimeoutMs: 10_000,
@@ -55,7 +55,7 @@ export class Producers {
     for (const producer of producers) producer.abort();
   }
 
-  /** The producer for a way to acknowledge. */
+  /** The producer for an acks setting. */
   of(acks: AcksName): Producer {
     let producer = this.#producers.get(acks);
     const isWorn = producer !== undefined && producer.topicCount > MAX_TOPICS && producer.bufferedBytes === 0;

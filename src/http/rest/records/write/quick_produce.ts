@@ -1,6 +1,6 @@
 /**
- * The fast path for the most frequent request: one record as JSON, without special options. All other requests take
- * the normal route, which gives the same answers.
+ * The fast path for the most frequent request: one record as JSON, without special options. All other requests take the
+ * normal route, which gives the same responses.
  */
 
 import type { Producer } from "../../../../client/producer/producer.ts";
@@ -16,10 +16,10 @@ import type { Destination } from "./schema_writer.ts";
 
 const PREFIX = "/topics/";
 const SUFFIX = "/produce";
-/** A larger body takes longer than the way it goes. */
+/** For a larger body, processing the body costs more than the routing. */
 const MAX_BYTES = 16_384;
 const NAME = /^[a-zA-Z0-9._-]{1,249}$/;
-/** Deno answers fastest with a single header; answers to POST are not cached anyway (RFC 9110). */
+/** Deno responds fastest with a single header; responses to POST are not cached anyway (RFC 9110). */
 const HEADERS: HeadersInit = { "content-type": "application/json" };
 
 const acksByQuery: ReadonlyMap<string, AcksName> = new Map([

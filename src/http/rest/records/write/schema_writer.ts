@@ -77,7 +77,10 @@ export function writerFor(records: readonly NewRecord[], to: Destination): Promi
   return hasSchemas ? openWriter(records, to) : null;
 }
 
-/** The schema to write with. That of a record which was read says what its bytes are already written with. */
+/**
+ * The schema to write with. In a record that was read, the schema field names the schema that its bytes are already
+ * encoded with.
+ */
 function choiceOf(record: NewRecord, part: RecordPart): SchemaChoice | undefined {
   const decoded = part === "key" ? record.decodedKey : record.decodedValue;
   return decoded === undefined ? record[`${part}Schema`] : undefined;
@@ -203,7 +206,7 @@ async function remoteSchema(
   return found;
 }
 
-/** Finds a registered schema; everything that the request says about it must be true. Throws `RegistryError`. */
+/** Finds a registered schema; it must match everything that the request specifies. Throws `RegistryError`. */
 async function find(choice: SchemaChoice, registry: Registry, sender: Sender): Promise<StoredSchema> {
   const { id, subject, version, type } = choice;
   const wanted = subject === undefined ? undefined : subjectText(parseSubject(subject));

@@ -1,10 +1,10 @@
-/** Transactional ids that are used again: brokers remember each for a week. */
+/** Reuses transactional ids, because brokers remember each id for a week. */
 export class TransactionalIds {
   readonly #prefix: string;
   readonly #free: string[] = [];
   #made = 0;
 
-  /** `prefix` is of this process alone. */
+  /** `prefix` is unique to this process. */
   constructor(prefix: string) {
     this.#prefix = prefix;
   }

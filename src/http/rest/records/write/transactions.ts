@@ -30,7 +30,7 @@ import { newRecord, recordOf } from "../record_json.ts";
 import { writerFor } from "./schema_writer.ts";
 
 const JSON_TYPE = "application/json";
-/** A transaction that takes longer is aborted by the brokers, in milliseconds. */
+/** The transaction timeout in milliseconds, after which the brokers abort a transaction. */
 const TIMEOUT_MS = 30_000;
 const MAX_TOPICS = 1_000;
 
@@ -111,7 +111,7 @@ async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Pr
   return records;
 }
 
-/** Resolves when all records count; throws why none of them does. */
+/** Resolves when all records are committed; otherwise none is, and it throws the reason. */
 async function storeAll(
   cluster: Cluster,
   records: readonly Addressed[],

@@ -47,7 +47,7 @@ function meaningOf({ before, after }: Move): string {
   return after < before ? `${count(before - after)} read again` : `${count(after - before)} skipped`;
 }
 
-/** Where positions are to go, as the fields of the form have it. */
+/** The target of the reset, as entered in the form. */
 interface Target {
   readonly to: Signal<string>;
   readonly offset: Signal<string>;

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The stores of a program of streams, as their changelogs show them; nothing for other groups. */
+/** The stores of a stream program, derived from their changelogs; nothing for other groups. */
 
 import { bytes, rate } from "../../format.ts";
 import { Panel } from "../../parts/basics.tsx";
@@ -16,7 +16,7 @@ interface StoreView {
   readonly changelog: TopicView;
 }
 
-/** An id may begin with that of another application: then the longer one is meant. */
+/** One application id may be a prefix of another; then the longer id wins. */
 function storesOf(
   groupId: string,
   topics: readonly TopicView[],

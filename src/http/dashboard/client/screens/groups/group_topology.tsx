@@ -1,12 +1,12 @@
 /** @jsxImportSource preact */
-/** How a program of streams is built, as its instances say; nothing for other groups. */
+/** The topology of a stream program, as reported by its instances; nothing for other groups. */
 
 import { path } from "../../api.ts";
 import { Panel } from "../../parts/basics.tsx";
 import { useAnswer } from "../../state/answer.ts";
 import type { GroupView } from "../../state/view.ts";
 
-/** What the names of assignors begin with that know the topology. */
+/** The name prefix of the assignors that know the topology. */
 const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {

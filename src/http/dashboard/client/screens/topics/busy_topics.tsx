@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The topics that most records come into now. */
+/** The topics that currently receive the most records. */
 
 import { bytes, rate } from "../../format.ts";
 import { Bar, Empty } from "../../parts/basics.tsx";

@@ -22,7 +22,7 @@ export function Replicas({ partition }: { partition: PartitionView }) {
   );
 }
 
-/** Why remote storage does not do what it should, once for each cause. */
+/** The failures of remote storage, once for each cause. */
 export function RemoteFailures({ topic: { partitions } }: { topic: TopicView }) {
   const failures = new Set(partitions.map(({ remote }) => remote?.failure ?? "").filter((one) => one !== ""));
   return (

@@ -18,7 +18,7 @@ interface Stored {
   readonly offset: number | null;
 }
 
-/** Names and values, as many as one likes; a name may be there several times. */
+/** Any number of names and values; a name may occur several times. */
 export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }) {
   const change = (at: number, part: "key" | "value", text: string) =>
     headers.value = headers.value.map((one, index) => {

@@ -8,7 +8,7 @@ import { TextArea, TextField } from "../../parts/fields.tsx";
 import { goTo } from "../../state/route.ts";
 import { brokerViews } from "../../state/view.ts";
 
-/** `name=value` a line, as an object. Throws for a line that is neither empty nor that. */
+/** Parses one `name=value` per line into an object. Throws for any other non-empty line. */
 function parseConfigs(text: string): Record<string, string> {
   const configs: Record<string, string> = {};
   for (const line of text.split("\n").map((one) => one.trim())) {
