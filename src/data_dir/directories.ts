@@ -47,7 +47,7 @@ export function nodeDirectories(config: BrokerConfig, { disk, logger }: Director
     const reason = logs.includes(path) ? problemOf(disk, path) : null;
     if (reason === null) continue;
     missing.set(path, id);
-    logger.error("a log directory that had replicas cannot be used", { path, reason });
+    logger.error("a log directory is unusable, and its replicas are offline", { path, reason });
   }
   if (missing.size === logs.length) {
     throw new UsageError(

@@ -92,7 +92,7 @@ Deno.test("client: invalid arguments are refused by name, without secrets", asyn
   await refused(connecting({ configs: unprotected }), /ssl.truststore.location has no effect/);
   const kafka = await clientAt(target());
   await refused(() => kafka.send("t", { messages: [] } as never), /unknown option "messages"/);
-  await refused(() => kafka.send("t", { key: "a" } as never), /has no value/);
+  await refused(() => kafka.send("t", { key: "a" } as never), /missing value/);
   await refused(() => kafka.send("t", { value: 1, partition: -1 }), /partition is -1; expected an integer/);
   await refused(() => kafka.send("t", { value: 1, headers: { n: 1 as never } }), /header "n" is 1/);
   await refused(() => kafka.consume("t", { groupId: "g" } as never), /unknown option "groupId"/);

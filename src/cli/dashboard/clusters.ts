@@ -109,8 +109,8 @@ async function accessForUsers(options: DashboardOptions, context: CliContext): P
     : `sasl.mechanism=${mechanism}`;
   if (obstacle !== null) {
     throw new UsageError(
-      `people cannot log in with a password when the cluster has ${obstacle}; expected a loopback address, or ` +
-        "--no-login, with which everybody acts with the login of this command",
+      `password login is not supported when the cluster has ${obstacle}; expected a loopback address, or ` +
+        "--no-login, which lets every visitor use this command's login",
     );
   }
   const accessFor: AccessFor = (name, password) => {

@@ -134,7 +134,7 @@ function recordOf(
       values[index] = cells[index]!.trim() === "" ? null : parseExact(cells[index]!);
     } catch {
       return new UsageError(
-        `column "${name}": "${cells[index]}" is not JSON; expected such as 1234.5 or true`,
+        `column "${name}": "${cells[index]}" is not JSON; expected a value such as 1234.5 or true`,
       );
     }
   }

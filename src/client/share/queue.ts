@@ -97,9 +97,12 @@ export class Queue {
     if (results[0]?.errorCode !== ErrorCode.NON_EMPTY_GROUP) {
       for (const one of results) mustSucceed(`set the start offsets of share group "${this.#groupId}"`, one);
     } else if ((await unstarted()).some(({ logStartOffset, endOffset }) => logStartOffset < endOffset)) {
-      this.#cluster.options.logger.warn("the group may skip the records that the topic has now", {
-        reason: `it has other members, and this user is not authorized to set its ${OFFSET_RESET}`,
-      });
+      this.#cluster.options.logger.warn(
+        "cannot set the group's start offset, so existing records may be skipped",
+        {
+          reason: `it has other members, and this user is not authorized to set its ${OFFSET_RESET}`,
+        },
+      );
     }
   }
 

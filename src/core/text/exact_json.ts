@@ -26,7 +26,7 @@ export class WrittenNumber {
 
   /** For JSON.stringify. Throws where only {@link printExact} can write the text. */
   toJSON(): unknown {
-    if (rawJSON === undefined) throw new TypeError("this runtime cannot write a number as a text");
+    if (rawJSON === undefined) throw new TypeError("this runtime does not support JSON.rawJSON");
     return rawJSON(this.text);
   }
 }
@@ -48,7 +48,7 @@ export class WrittenJson {
   }
 }
 
-const NEEDS_PRINTING = new TypeError("only printExact can write JSON that is a text");
+const NEEDS_PRINTING = new TypeError("raw JSON must be written with printExact");
 
 /** The number nearest to a {@link WrittenNumber}; any other value as it is. */
 export function plainNumber(value: unknown): unknown {

@@ -287,7 +287,7 @@ class WrittenNumber {
   }
   toJSON() {
     if (rawJSON === undefined)
-      throw new TypeError("this runtime cannot write a number as a text");
+      throw new TypeError("this runtime does not support JSON.rawJSON");
     return rawJSON(this.text);
   }
 }
@@ -304,7 +304,7 @@ class WrittenJson {
     throw NEEDS_PRINTING;
   }
 }
-var NEEDS_PRINTING = new TypeError("only printExact can write JSON that is a text");
+var NEEDS_PRINTING = new TypeError("raw JSON must be written with printExact");
 function plainNumber(value) {
   return value instanceof WrittenNumber ? Number(value.text) : value;
 }

@@ -39,7 +39,7 @@ export function checkValue(name: string, value: unknown, [expected, accepts]: Ru
 /** Throws {@link UsageError} for an unknown option or an invalid value. Undefined counts as left out. */
 export function checkOptions(call: string, options: object, rules: Readonly<Record<string, Rule>>): void {
   if (typeof options === "string") {
-    throw new UsageError(`${call}: its options are a text; expected an object`);
+    throw new UsageError(`${call}: the options are a string; expected an object`);
   }
   for (const [name, value] of Object.entries(checked(call, options, Object.keys(rules)))) {
     if (value !== undefined) checkValue(`${call}: ${name}`, value, rules[name]!);

@@ -81,7 +81,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<ReceivedRecord<V, K>, void> {
     if (this.#hasLoop) {
-      throw new TypeError("consume: a consumer has only one loop; call consume again for another");
+      throw new TypeError("consume: a consumer can be iterated only once; call consume again for a new one");
     }
     this.#hasLoop = true;
     const { clock } = this.#cluster.options;
@@ -131,7 +131,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   progress(): ReturnType<GroupConsumer["progress"]> {
     if (this.#options.autoCommit === false) return this.#member("commitOffsets").progress();
     throw new UsageError(
-      "commitOffsets: the consumer commits by itself; expected a group and autoCommit: false",
+      "commitOffsets: manual commits need the options group and autoCommit: false",
     );
   }
 
@@ -150,7 +150,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   #member(call: string): GroupConsumer {
     if (this.#options.group === undefined) throw new UsageError(`${call}: the consumer has no group`);
     if (!(this.#reader instanceof GroupConsumer) || this.#closing !== null) {
-      throw new UsageError(`${call}: the loop of the consumer is not running`);
+      throw new UsageError(`${call}: the consumer is not running; call this inside its for await loop`);
     }
     this.#markProcessed();
     return this.#reader;

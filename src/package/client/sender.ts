@@ -111,7 +111,7 @@ export class RecordSender {
     checkOptions("send: a record", record, FIELDS);
     const { key = null, value, headers, partition, timestamp, delay } = record;
     if (value === undefined) {
-      throw new UsageError("send: a record has no value; expected one, or null for a tombstone");
+      throw new UsageError("send: missing value in a record; use null for a tombstone");
     }
     const encoded = {
       key: bytesOf(key, keySerde, topic),

@@ -123,7 +123,7 @@ export class KTable<K, V> {
     const made = this[parts];
     if (made.hasVersions) {
       throw new UsageError(
-        "suppress: a table with a history is not supported, because it also forwards late changes",
+        "suppress: a versioned table is not supported, because it also forwards late changes",
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;

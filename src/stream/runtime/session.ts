@@ -180,7 +180,7 @@ export class Session {
         maxBufferedBytes: MAX_FETCHED_BYTES,
         ...options.fetcher,
         onReset: ({ topic, partition }, offset, newOffset) =>
-          clusters.reads.options.logger.warn("the next offset of a source no longer exists", {
+          clusters.reads.options.logger.warn("the next offset to read was deleted from a source topic", {
             topic,
             partition,
             offset,

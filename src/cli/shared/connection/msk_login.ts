@@ -30,7 +30,7 @@ export function mskToken(options: SigningOptions): string {
 /** Credentials come from the sources of AWS's tools. Throws {@link UsageError} for unsupported JAAS options. */
 export function mskLogin(config: ClientConfig, { platform, process }: CliContext): ClientLogin {
   const { aws } = platform;
-  if (aws === undefined) throw new UsageError("the IAM login of MSK is not supported on this platform");
+  if (aws === undefined) throw new UsageError("MSK IAM login is not supported on this platform");
   const settings = BrokerConfig.of(Object.fromEntries(awsSettings(process.environment())));
   const profile = profileOf(config);
   const sources = {
@@ -41,7 +41,9 @@ export function mskLogin(config: ClientConfig, { platform, process }: CliContext
   return bearerLogin(async (server) => {
     const region = BROKER_NAME.exec(server?.host ?? "")?.[1] ?? settings.get("remote.storage.region") ??
       (await finder.profile())?.region;
-    if (region === undefined) throw new Error("the name of the broker has no region of AWS; set AWS_REGION");
+    if (region === undefined) {
+      throw new Error("the host name of the broker contains no AWS region; set AWS_REGION");
+    }
     return mskToken({ credentials: await finder.find(), region, nowMs: platform.clock.wallMs() });
   }, platform);
 }

@@ -70,7 +70,7 @@ export async function drain(cluster: Cluster, options: DrainOptions, context: Cl
     if (code !== ExitCode.DONE) return code;
   }
   throw new CommandError(
-    `new replicas are assigned to broker ${options.node} as fast as they are moved away`,
+    `cannot drain broker ${options.node}: it gets new replicas as fast as they are moved away`,
   );
 }
 

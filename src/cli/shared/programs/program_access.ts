@@ -73,7 +73,9 @@ export class ProgramAccess {
     }
     let renewMs: number | null = null;
     if (protocol.startsWith("SASL_")) {
-      if (deployedBy === null) throw new UsageError("the user who deployed it is unknown; deploy it again");
+      if (deployedBy === null) {
+        throw new UsageError("the user who deployed the program is unknown; deploy it again");
+      }
       const token = await this.#tokenOf(deployedBy);
       settings.set("sasl.mechanism", "SCRAM-SHA-256").set("sasl.jaas.config", token.jaas);
       renewMs = token.renewMs;

@@ -169,7 +169,7 @@ function decodeAs(charset: string, bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes);
   } catch {
-    throw new Problem(400, `the body is not in the charset "${charset}" that it names`);
+    throw new Problem(400, `the body is not in the charset "${charset}" that its content-type declares`);
   }
 }
 

@@ -71,7 +71,7 @@ async function unpack(bytes: Uint8Array, encoding: string, { loop, maxBytes }: B
     return await run(bytes, { maxOutputLength: maxBytes });
   } catch (error) {
     if (isTooLarge(error) || (error as { code?: unknown }).code === "ERR_BUFFER_TOO_LARGE") {
-      throw new Problem(413, `the body holds more than ${maxBytes} bytes unpacked`);
+      throw new Problem(413, `the body holds more than ${maxBytes} bytes after decompression`);
     }
     throw new Problem(400, `the body is not ${encoding}, as its content-encoding says: ${messageOf(error)}`);
   }

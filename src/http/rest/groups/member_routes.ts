@@ -159,7 +159,10 @@ async function joining<T>(
 
 function unknownMember(group: string, consumerId: string | undefined): Problem {
   return consumerId === undefined
-    ? new Problem(422, "expected the memberId and generationId from register, or the registered consumerId")
+    ? new Problem(
+      422,
+      "missing member; expected memberId and generationId from the register response, or a registered consumerId",
+    )
     : new Problem(404, `"${consumerId}" has not registered in group "${group}" at this node`);
 }
 

@@ -92,7 +92,7 @@ export class Application {
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
-      logger.warn("keys with the same properties in another order are different keys in this application", {
+      logger.warn("this application treats keys as different if their properties are in a different order", {
         reason:
           `${key}; write them in one order, or run "sluice stream reset ${applicationId}", which deletes its state`,
       });

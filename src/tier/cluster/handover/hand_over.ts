@@ -104,7 +104,9 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
     for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }), history)) {
       // Such a segment would be treated as deleted.
       const [fault] = stored.faults;
-      if (fault !== undefined) throw new UsageError(`${fault.join(": ")}; expected readable segments`);
+      if (fault !== undefined) {
+        throw new UsageError(`cannot hand over while a stored segment is unreadable: ${fault.join(": ")}`);
+      }
       const [lacking] = stored.inForce.map(({ segment }) =>
         segmentKey(stored, segment.baseOffset, segment.id)
       )

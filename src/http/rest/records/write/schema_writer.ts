@@ -195,7 +195,9 @@ async function remoteSchema(
 ): Promise<FoundSchema> {
   const { subject = `${column.topic}-${column.part}`, schema, type: schemaType = "AVRO" } = choice;
   if (choice.version !== undefined) {
-    throw new SchemaError("version is not supported by sluice dashboard; expected id");
+    throw new SchemaError(
+      "sluice dashboard does not support the field version of a schema; use the field id",
+    );
   }
   const id = choice.id ??
     (schema === undefined ? null : await schemas.register(subject, { schema, schemaType, references: [] }));
@@ -234,7 +236,7 @@ async function registered(
   { sender, topic, part }: Destination & { readonly part: RecordPart },
 ): Promise<StoredSchema> {
   if (id !== undefined || version !== undefined) {
-    throw new SchemaError("an id or a version conflicts with the text of the schema; expected one of them");
+    throw new SchemaError("the text of a schema cannot be used together with its id or version");
   }
   const name = subject ?? `${topic}-${part}`;
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);
