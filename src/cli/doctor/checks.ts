@@ -9,6 +9,7 @@ import { humanBytes } from "../../core/text/amounts.ts";
 import { rangeText } from "../../log/damage/integrity.ts";
 import type { CliContext } from "../context.ts";
 import { brokerFindings } from "./broker_checks.ts";
+import { deadLetterFindings } from "./dead_letters.ts";
 import type { Finding } from "./finding.ts";
 import { listPrograms } from "../../admin/programs.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -40,6 +41,7 @@ export async function findingsOf(
     ...strays(dirs),
     ...remoteStorage(dirs),
     ...await programFindings(cluster),
+    ...await deadLetterFindings(cluster),
     openFiles(context),
   ];
 }
