@@ -90,3 +90,41 @@ for (const [kind, [settings, expected, gone]] of Object.entries(kinds)) {
     assert.deepEqual(again, expected);
   });
 }
+
+for (const [copies, expected] of [[false, ["new"]], [true, ["old", "new"]]] as const) {
+  test(`a redrive tells two topics of one name apart, ${copies ? "with" : "without"} copies`, async (client) => {
+    const [letters, topic] = [`dlq.${freshTopic()}`, freshTopic()];
+    await createTopic(client, letters);
+    await createTopic(client, topic);
+    const { groupId } = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+    const facts = Object.entries({ topic, partition: "0", offset: "0", group: groupId });
+    const headers = facts.map(([name, value]): [string, string] => [`__dlq.errors.${name}`, value]);
+    const letter = (value: string, timestamp: number) => ({
+      value: copies ? value : null,
+      headers,
+      timestamp,
+    });
+    await send(client, { topic }, [{ value: "new", timestamp: 20_000 }]);
+    await send(client, { topic: letters }, [
+      letter("old", 10_000),
+      letter("new", 30_000),
+      letter("new", 31_000),
+    ]);
+    const { sent, gone } = JSON.parse(await group(`redrive ${groupId} -o json`));
+    assert.deepEqual([sent, gone], [expected.length, 2 - expected.length]);
+    assert.deepEqual((await readAll(client, { topic }, 1)).map(({ value }) => text(value)), expected);
+  });
+}
+
+test("the doctor names dead-letter topics that cannot be written", async (client) => {
+  const [missing, plain, enabled] = [`dlq.${freshTopic()}`, `dlq.${freshTopic()}`, `dlq.${freshTopic()}`];
+  await createTopic(client, plain);
+  await createTopic(client, enabled, { configs: { "errors.deadletterqueue.group.enable": "true" } });
+  const topics = ["failed", missing, plain, enabled];
+  for (const topic of topics) await newQueue(client, { "errors.deadletterqueue.topic.name": topic });
+  const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(shared.address)]);
+  assert.deepEqual(
+    topics.map((topic) => new RegExp(`topic "${topic}" (does not \\w+)`).exec(stdout)?.[1]),
+    ["does not begin", "does not exist", "does not have", undefined],
+  );
+});

@@ -9,6 +9,7 @@ import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
+import { murmur2 } from "../../client/murmur2.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { storeRecords } from "../../client/producer/store_records.ts";
@@ -26,6 +27,8 @@ const TOPIC_CONFIG = "errors.deadletterqueue.topic.name";
 const FETCH = { maxBytes: 131_072, maxWaitMs: 5_000, isolation: "read_uncommitted" } as const;
 /** The broker decides how large a record may be. */
 const PRODUCER = { createsTopics: false, maxRequestBytes: 104_857_600, deliveryTimeoutMs: 30_000 };
+/** How far a producer's clock may be ahead of a broker's clock. */
+const CLOCK_SKEW_MS = 1_000;
 const LETTER_HEADERS: ReadonlySet<string> = new Set(Object.values(DeadLetterHeader));
 
 export const redriveGroup = operation({
@@ -50,7 +53,8 @@ export const redriveGroup = operation({
     topic: string({ description: "The dead-letter topic." }),
     sent: integer(),
     gone: integer({
-      description: "Letters whose topic is deleted, or whose record is and which have no copy.",
+      description:
+        "Letters that cannot be sent: the topic is deleted, or the record is deleted and the letter has no copy.",
     }),
     left: integer({
       description: "Offsets of the dead-letter topic that were not read because of the limit.",
@@ -89,6 +93,13 @@ type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
 interface Letter extends TopicPartition {
   readonly offset: number;
   readonly copy: Content;
+  /** When the record was given up, in Unix milliseconds. */
+  readonly timestamp: number;
+}
+
+interface Original {
+  readonly content: Content;
+  readonly timestamp: number;
 }
 
 interface RedriveOptions {
@@ -105,10 +116,14 @@ class Redrive {
   gone = 0;
   readonly #cluster: Cluster;
   readonly #options: RedriveOptions;
-  /** The records whose dead letter was already seen: after a leader change, a record may have two. */
+  #lettersRead = 0;
+  /**
+   * The position and the hash of each record that was handled. After a leader change, a record may have two dead
+   * letters. After a topic was deleted and created again, two records may have the same position.
+   */
   readonly #seen = new Set<string>();
   /** The last fetch from an original topic, by offset. */
-  #originals = { key: "", records: new Map<number, Content>() };
+  #originals = { key: "", records: new Map<number, Original>() };
 
   constructor(cluster: Cluster, options: RedriveOptions) {
     this.#cluster = cluster;
@@ -119,18 +134,18 @@ class Redrive {
   async run({ topic, partition }: TopicPartition, begin: number, end: number): Promise<number> {
     const { group, limit, producer, progress } = this.#options;
     let next = begin;
-    while (next < end && this.#seen.size < limit) {
+    while (next < end && this.#lettersRead < limit) {
       const fetched = await this.#fetch({ topic, partition }, next);
       const letters: Letter[] = [];
       next = Math.min(fetched.nextOffset, end);
       for (const record of fetched.records()) {
-        if (record.offset >= end || this.#seen.size >= limit) {
+        if (record.offset >= end || this.#lettersRead >= limit) {
           next = Math.min(record.offset, end);
           break;
         }
         const letter = letterOf(record, group);
-        if (letter === null || this.#seen.has(`${keyOf(letter)}@${letter.offset}`)) continue;
-        this.#seen.add(`${keyOf(letter)}@${letter.offset}`);
+        if (letter === null) continue;
+        this.#lettersRead++;
         letters.push(letter);
       }
       for (const [original, ofTopic] of Map.groupBy(letters, (one) => one.topic)) {
@@ -151,6 +166,9 @@ class Redrive {
     const records: ProducerRecord[] = [];
     for (const letter of letters) {
       const content = letter.partition < count ? await this.#contentOf(letter) : null;
+      const id = `${keyOf(letter)}@${letter.offset} ${content && murmur2(content.value ?? new Uint8Array())}`;
+      if (this.#seen.has(id)) continue;
+      this.#seen.add(id);
       if (content === null) this.gone++;
       else records.push({ ...content, partition: letter.partition });
     }
@@ -185,16 +203,20 @@ class Redrive {
   async #original(letter: Letter): Promise<Content | null> {
     const key = keyOf(letter);
     if (this.#originals.key !== key || !this.#originals.records.has(letter.offset)) {
-      const records = new Map<number, Content>();
+      const records = new Map<number, Original>();
       try {
         const fetched = await this.#fetch(letter, letter.offset);
-        for (const record of fetched.records()) records.set(record.offset, contentOf(record));
+        for (const record of fetched.records()) {
+          records.set(record.offset, { content: contentOf(record), timestamp: Number(record.timestamp) });
+        }
       } catch (error) {
         if (!(error instanceof BrokerError) || error.code !== ErrorCode.OFFSET_OUT_OF_RANGE) throw error;
       }
       this.#originals = { key, records };
     }
-    return this.#originals.records.get(letter.offset) ?? null;
+    const found = this.#originals.records.get(letter.offset);
+    // A record that is newer than the dead letter belongs to a new topic with the same name.
+    return found === undefined || found.timestamp > letter.timestamp + CLOCK_SKEW_MS ? null : found.content;
   }
 
   /** At least one batch. */
@@ -225,7 +247,13 @@ function letterOf(record: FetchedRecord, group: string): Letter | null {
   if (text(DeadLetterHeader.group) !== group || !/^\d{1,9} \d{1,15}$/.test(`${partition} ${offset}`)) {
     return null;
   }
-  return { topic: topic!, partition: Number(partition), offset: Number(offset), copy: contentOf(record) };
+  return {
+    topic: topic!,
+    partition: Number(partition),
+    offset: Number(offset),
+    copy: contentOf(record),
+    timestamp: Number(record.timestamp),
+  };
 }
 
 /** A copy that outlives the cursor. */
