@@ -60,3 +60,29 @@ Deno.test("http rights: a super user needs no ACL, and metrics may be open to ev
   await using other = await startBroker({ http: "127.0.0.1:0", configs });
   assert.equal((await asker(other.httpUrl)("GET", "/metrics")).status, 200);
 });
+
+Deno.test("http rights: without a login, nobody changes the logins that all listeners need", async () => {
+  await using broker = await startBroker({
+    http: "127.0.0.1:0",
+    configs: {
+      "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+      "inter.broker.listener.name": "SASL_PLAINTEXT",
+      "cluster.first.users": "admin:a",
+    },
+  });
+  const ask = asker(broker.httpUrl);
+  const changes = [
+    ["POST", "/users/eve"],
+    ["PATCH", "/users/admin"],
+    ["DELETE", "/users/admin"],
+    ["PATCH", "/quotas"],
+    ["PATCH", "/cluster/configs"],
+    ["PATCH", "/brokers/1/configs"],
+  ] as const;
+  for (const [method, path] of changes) {
+    const { status, text } = await ask(method, path);
+    assert.deepEqual([status, text.includes("http.login=true")], [403, true], `${method} ${path}`);
+  }
+  assert.equal((await ask("GET", "/cluster/configs")).status, 200);
+  assert.equal((await ask("POST", "/topics/orders")).status, 201);
+});

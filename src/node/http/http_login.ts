@@ -1,5 +1,6 @@
 /** Authentication and authorization over HTTP, with the same users and ACLs as on listeners. */
 
+import type { BrokerConfig } from "../../config/broker_config.ts";
 import { listenerSetting } from "../../config/listeners/listener_settings.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";
 import type { Need } from "../../http/login/needs.ts";
@@ -11,6 +12,7 @@ import { ResourceType } from "../../security/acl/names.ts";
 import { ClusterRight, type Right, TopicRight } from "../../security/acl/rights.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
 import { Access, type Asker } from "../../server/access/access.ts";
+import { configuredListeners } from "../listeners/listeners.ts";
 import type { NodeContext } from "../node_context.ts";
 import { tokenCheck } from "../login/oauth_tokens.ts";
 
@@ -25,7 +27,11 @@ export async function withLogin(handler: SentHandler, context: NodeContext): Pro
   const { options: { config }, platform, logger } = context;
   const access = new Access(config, { logger, clock: platform.clock });
   const hasLogin = config.get("http.login");
-  if (!hasLogin && !access.isRestricted) return handler;
+  if (!hasLogin && !access.isRestricted) {
+    if (!listenersNeedLogin(config)) return handler;
+    logger.warn("all listeners need a login, but HTTP does not", { instead: "http.login=true" });
+    return (await import("../../http/login/anonymous.ts")).withoutAccessChanges(handler);
+  }
   const { Authorization } = await import("../../http/login/authorization.ts");
   const audit = new AuditLog(access, { logger, clock: platform.clock });
   const rights = new Rights(access, () => context.image());
@@ -41,6 +47,11 @@ export async function withLogin(handler: SentHandler, context: NodeContext): Pro
   if (!hasLogin) return authorization.before(handler, () => ANONYMOUS);
   const authenticator = await authenticatorOf(context);
   return authorization.before(handler, (request, info) => authenticator.identify(request, info));
+}
+
+function listenersNeedLogin(config: BrokerConfig): boolean {
+  const listeners = configuredListeners(config, "broker");
+  return listeners.length > 0 && listeners.every(({ protocol }) => protocol.startsWith("SASL_"));
 }
 
 async function authenticatorOf({ options: { config }, platform, logger, accounts }: NodeContext) {

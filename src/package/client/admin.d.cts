@@ -331,7 +331,7 @@ export interface Operations<Options> {
     /** The dead-letter topic. */
     readonly topic: string;
     readonly sent: number;
-    /** Letters whose topic is deleted, or whose record is and which have no copy. */
+    /** Letters that cannot be sent: the topic is deleted, or the record is deleted and the letter has no copy. */
     readonly gone: number;
     /** Offsets of the dead-letter topic that were not read because of the limit. */
     readonly left: number;

@@ -1,0 +1,22 @@
+/**
+ * Protects the logins of a cluster whose listeners all need one while its HTTP port does not. Otherwise an anonymous
+ * request could create a user, or change the configs of a listener.
+ */
+
+import { pathOf } from "../origin/url.ts";
+import { matchRoute } from "../rest/routes.ts";
+import type { SentHandler } from "../sender.ts";
+import { refusal } from "./answers.ts";
+
+const PROTECTED = ["/users/{user}", "/quotas", "/cluster/configs", "/brokers/{broker}/configs"];
+const REASON = "Changes of users, quotas and broker configs need a login, because all listeners need one. " +
+  "Use the commands, or set http.login=true.";
+
+/** Refuses requests that change users, quotas or broker configs. */
+export function withoutAccessChanges(handler: SentHandler): SentHandler {
+  return (request, info) => {
+    const { method, path } = matchRoute(request.method, pathOf(request.url))?.entry ?? {};
+    const isRefused = path !== undefined && method !== "GET" && PROTECTED.includes(path);
+    return isRefused ? refusal(request, 403, REASON) : handler(request, info);
+  };
+}
