@@ -64,6 +64,7 @@ Deno.test("http rights: a super user needs no ACL, and metrics may be open to ev
 Deno.test("http rights: without a login, nobody changes the logins that all listeners need", async () => {
   await using broker = await startBroker({
     http: "127.0.0.1:0",
+    listensAsConfigured: true,
     configs: {
       "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
       "inter.broker.listener.name": "SASL_PLAINTEXT",
