@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { GroupConsumer } from "../../src/client/group/member/group_consumer.ts";
 import { connect } from "../../src/package/client/client.ts";
-import type { ConnectOptions } from "../../src/package/client/index.d.cts";
+import type { ConnectOptions, KafkaError, Worker } from "../../src/package/client/index.d.cts";
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { clientOf } from "../harness/client.ts";
@@ -57,6 +57,51 @@ Deno.test("client: a delayed record reaches a worker when it is due", async () =
   await until(() => times.size === 2, "both jobs");
   assert(times.get("late")! >= dueMs);
   assert.deepEqual(kafka.warnings, []);
+});
+
+Deno.test("client: big integers come back exactly, and bytes that JSON would lose are refused", async () => {
+  await using kafka = await clientAt(target());
+  const value = { id: 9007199254740993n, small: 7, part: 0.1234567890123456 };
+  await kafka.send("exact", { value });
+  assert.deepEqual((await firstRecords(kafka.consume("exact"), 1))[0]!.value, value);
+  for (const value of [new ArrayBuffer(2), { file: new Blob(["a"]) }]) {
+    await assert.rejects(kafka.send("exact", { value }), {
+      name: "TypeError",
+      message: /expected a Uint8Array/,
+    });
+  }
+});
+
+Deno.test("client: new partitions are used, and a failed list names its stored records", async () => {
+  await using kafka = await clientAt(target());
+  await using other = await clientAt(target());
+  for (const client of [kafka, other]) await client.send("grown", { key: "ann", value: 0 });
+  await kafka.admin.alterTopic({ topic: "grown", partitions: 8 });
+  assert.equal((await kafka.send("grown", { key: "ann", value: 1 })).partition, 2);
+  const records = [5, 8, 6].map((partition) => ({ partition, value: 2 }));
+  await assert.rejects(other.send("grown", records), (error: KafkaError) => {
+    assert.match(error.message, /the topic has 8.*; 1 of 3 records failed, the first at index 1/);
+    assert.deepEqual(error.sent, [{ partition: 5, offset: 0 }, null, { partition: 6, offset: 0 }]);
+    return true;
+  });
+});
+
+Deno.test("client: a job may close its worker and its client", async () => {
+  await using kafka = await clientAt(target());
+  await kafka.send("closing", recordsOf([1, 2]));
+  const values: unknown[] = [];
+  const first: Worker = kafka.work("closing", {}, async ({ value }) => {
+    await sleep(1);
+    await first.close();
+    values.push(value);
+  });
+  await first.done;
+  await kafka.work("closing", {}, async ({ value }) => {
+    await kafka.close();
+    await kafka.send("closed", { value });
+    values.push(value);
+  }).done;
+  assert.deepEqual(values, [1, 2]);
 });
 
 Deno.test("client: values are written and read with the schemas of the cluster", async () => {

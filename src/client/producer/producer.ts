@@ -115,6 +115,15 @@ export class Producer {
     this.#add(this.#topics.get(topic)!, record, callback);
   }
 
+  /** Begins to use the partitions that the cached metadata of a topic has gained. */
+  useNewPartitions(topic: string): void {
+    const writer = this.#topics.get(topic);
+    const metadata = this.#cluster.known(topic);
+    if (writer && metadata && metadata.partitions.length > writer.partitionCount) {
+      this.#update(writer, metadata);
+    }
+  }
+
   /** Resolves when every accepted record is stored or has failed. */
   async flush(): Promise<void> {
     if (this.#pendingBatches === 0) return;

@@ -12,6 +12,8 @@ import { alterStartOffsets, fetchStartOffsets } from "../group/start_offsets.ts"
 
 const OFFSET_RESET = "share.auto.offset.reset";
 export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
+const DELIVERY_LIMIT = "share.delivery.count.limit";
+const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 /** Configs that are set on a group that has no value of its own, if the brokers support them. */
 const QUEUE_CONFIGS: ReadonlyMap<string, string> = new Map([
   [OFFSET_RESET, "earliest"],
@@ -27,6 +29,9 @@ export class Queue {
   readonly #coordinator: CoordinatorClient;
   /** Whether a partition without a stored start offset is read from its start. */
   #readsBacklog = false;
+  /** The delivery limit at the time of {@link prepare}; Infinity when the brokers do not reveal it. */
+  deliveryLimit = Infinity;
+  hasDeadLetters = false;
 
   constructor(cluster: Cluster, { topic, groupId }: { readonly topic: string; readonly groupId: string }) {
     this.#cluster = cluster;
@@ -41,6 +46,9 @@ export class Queue {
     let isChosen = false;
     try {
       const configs = await describeConfigs(this.#cluster, resource);
+      const valueOf = (config: string) => configs.find(({ name }) => name === config)?.value;
+      this.deliveryLimit = Number(valueOf(DELIVERY_LIMIT) ?? Infinity);
+      this.hasDeadLetters = Boolean(valueOf(DEAD_LETTER_TOPIC));
       const chosen = configs.find(({ name, source }) => name === OFFSET_RESET && source === "group");
       isChosen = chosen !== undefined;
       this.#readsBacklog = chosen?.value === "earliest";

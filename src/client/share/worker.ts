@@ -28,6 +28,10 @@ export interface WorkerOptions {
   readonly parallel: number;
   /** Whether the worker stops when every record is finished. Otherwise it lets the brokers create a missing topic. */
   readonly stopsWhenEmpty: boolean;
+  /** The worker acquires no records before this promise resolves. It must not reject. */
+  readonly ready?: Promise<void> | undefined;
+  /** A worker that stops when the queue is empty has had no job for a while, but records are unfinished. */
+  onWaiting?(): void;
   /** Runs one job. When it rejects, the record is released and the worker stops with that error. */
   handle(delivery: Delivery): Promise<Outcome>;
 }
@@ -36,6 +40,8 @@ export interface WorkerOptions {
 export const MAX_PARALLEL = 10_000;
 const LOOKUP_PAUSE_MS = 200;
 const EMPTY_CHECK_PAUSE_MS = 200;
+/** How long a worker is idle before it calls `onWaiting`. */
+const WAITING_TOLD_AFTER_MS = 3_000;
 /** How long to wait for brokers that are down, for a worker that stops when the queue is empty. */
 const OUTAGE_TIMEOUT_MS = 60_000;
 /** The clocks of the leader and the worker may differ by this much. */
@@ -65,12 +71,16 @@ export class ShareWorker {
   #failure: Error | null = null;
   #outageSinceMs: number | null = null;
   #isEarlyTold = false;
+  #mayAcquire: boolean;
+  /** When to call `onWaiting`; null after a job, and Infinity after the call. */
+  #tellWaitingMs: number | null = null;
 
   constructor(cluster: Cluster, options: WorkerOptions) {
     const { topic, groupId = `${topic}-workers` } = options;
     this.#cluster = cluster;
     this.#options = options;
     this.#groupId = groupId;
+    this.#mayAcquire = options.ready === undefined;
     this.#queue = new Queue(cluster, { topic, groupId });
     this.#lookups = new Repeater(cluster.options.timers, () => this.#lookUpLeaders());
     this.#emptyChecks = new Repeater(cluster.options.timers, () => this.#stopIfEmpty());
@@ -96,6 +106,10 @@ export class ShareWorker {
     await Promise.race([prepared, this.#drained.promise]);
     if (this.#isStopping) return;
     this.#membership.join();
+    void this.#options.ready?.then(() => {
+      this.#mayAcquire = true;
+      if (!this.#isStopping) this.#pumpSoon();
+    });
     if (stopsWhenEmpty) void this.#emptyChecks.run();
     await this.#drained.promise;
     await Promise.all([...this.#sessions.values()].map((session) => session.close()));
@@ -112,6 +126,12 @@ export class ShareWorker {
     this.#lookups.stop();
     this.#emptyChecks.stop();
     this.#pumpSoon();
+  }
+
+  /** Describes the end of a record that is released at its last delivery; null when it is delivered again. */
+  endAtLimit({ deliveryCount }: Delivery): string | null {
+    if (deliveryCount < this.#queue.deliveryLimit) return null;
+    return `given up at the delivery limit${this.#queue.hasDeadLetters ? "" : " and dropped"}`;
   }
 
   #fail(error: unknown): void {
@@ -134,7 +154,7 @@ export class ShareWorker {
     const { clock, timers } = this.#cluster.options;
     const nowMs = clock.monotonicMs();
     const sessions = [...this.#sessions.values()];
-    const all = this.#isStopping ? [] : sessions.filter(({ wanted }) => wanted.size > 0);
+    const all = this.#isStopping || !this.#mayAcquire ? [] : sessions.filter(({ wanted }) => wanted.size > 0);
     const freeSlots = this.#options.parallel - this.#running - this.#ready.size -
       sum([...this.#busy.values()]);
     const plan = planFetches(all.filter((one) => !this.#busy.has(one)), { all, freeSlots, nowMs });
@@ -174,6 +194,7 @@ export class ShareWorker {
 
   async #runJob(session: ShareSession, delivery: Delivery): Promise<void> {
     this.#running++;
+    this.#tellWaitingMs = null;
     this.#warnIfEarly(delivery);
     const outcome = await this.#options.handle(delivery).catch((error): Outcome => {
       this.#fail(error);
@@ -237,12 +258,22 @@ export class ShareWorker {
     return LOOKUP_PAUSE_MS;
   }
 
+  #noteWaiting(): void {
+    const nowMs = this.#cluster.options.clock.monotonicMs();
+    this.#tellWaitingMs ??= nowMs + WAITING_TOLD_AFTER_MS;
+    if (nowMs < this.#tellWaitingMs) return;
+    this.#tellWaitingMs = Infinity;
+    this.#options.onWaiting?.();
+  }
+
   async #stopIfEmpty(): Promise<number> {
     const sessions = [...this.#sessions.values()].filter(({ wanted }) => wanted.size > 0);
     // Only a member with partitions knows that the group accepts it.
-    const isIdle = this.#assigned.length > 0 && this.#running === 0 && sessions.every(({ isDry }) => isDry);
+    const isIdle = this.#assigned.length > 0 && this.#running === 0 &&
+      (!this.#mayAcquire || sessions.every(({ isDry }) => isDry));
     try {
       if (isIdle && await this.#queue.isEmpty()) this.stop();
+      else if (isIdle && this.#mayAcquire && this.#running === 0) this.#noteWaiting();
       this.#outageSinceMs = null;
     } catch (error) {
       const nowMs = this.#cluster.options.clock.monotonicMs();

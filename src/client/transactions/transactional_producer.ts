@@ -52,6 +52,11 @@ export class TransactionalProducer {
     return this.#producer.isReadyFor(topic);
   }
 
+  /** Like `Producer.useNewPartitions`. */
+  useNewPartitions(topic: string): void {
+    this.#producer.useNewPartitions(topic);
+  }
+
   /** Like `Producer.send`. A record that cannot be stored makes {@link commit} fail. */
   send(topic: string, record: ProducerRecord, callback?: RecordCallback): Promise<void> | undefined {
     assert(this.#isOpen, "a record is sent within a transaction");

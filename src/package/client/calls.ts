@@ -1,6 +1,6 @@
 /** The common parts of public calls: checks of arguments, `AbortSignal`, and the errors that programs see. */
 
-import type { Signal } from "./index.d.cts";
+import type { Sent, Signal } from "./index.d.cts";
 import { BrokerError, NotServedError, UnreachableError } from "../../client/errors.ts";
 import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
 import { NetworkError } from "../../platform/network/network.ts";
@@ -82,6 +82,14 @@ export function throwPublic(error: unknown): never {
   if (error instanceof UsageError) throw new TypeError(error.message);
   const code = codeOf(error);
   throw code === null ? error : new KafkaError(code, error);
+}
+
+/** The public error of a list of records of which some have failed; `cause` is the failure of the first one. */
+export function partlySent(cause: Error, sent: readonly (Sent | null)[]): Error {
+  const error = new KafkaError(codeOf(cause) ?? ErrorCode.UNKNOWN_SERVER_ERROR, cause);
+  const failed = sent.filter((one) => one === null).length;
+  error.message += `; ${failed} of ${sent.length} records failed, the first at index ${sent.indexOf(null)}`;
+  return Object.assign(error, { sent });
 }
 
 function codeOf(error: unknown): number | null {

@@ -27,6 +27,8 @@ import {
 } from "./calls.ts";
 import { RecordConsumer } from "./consumer.ts";
 import { ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
+import { PartitionCounts } from "./partitions.ts";
+import { closeOwner, runAsJobOf } from "./running_jobs.ts";
 import { PRODUCER_OPTIONS, RecordSender } from "./sender.ts";
 import { Transactions } from "./transactions.ts";
 
@@ -61,9 +63,11 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
   const timeoutMs = msOf(transactionTimeout, "connect: transactionTimeout", 1);
   const formats = new ClientFormats(access);
   const producer = new Producer(cluster, { ...PRODUCER_OPTIONS, compression });
-  const sender = new RecordSender(producer, { formats, clock: cluster.options.clock });
+  const partitions = new PartitionCounts(cluster);
+  const sender = new RecordSender(producer, { formats, partitions, clock: cluster.options.clock });
   const transactions = new Transactions(cluster, {
     formats,
+    partitions,
     producer: { ...PRODUCER_OPTIONS, compression, timeoutMs },
   });
   // Operations may wait for the controller, and would delay records on the same connection.
@@ -91,14 +95,15 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
     for (const part of [formats, adminCluster, cluster]) part.close();
   }
 
-  const close = () => closing ??= closeAll();
+  const close = () => closeOwner(readers.open, () => closing ??= closeAll());
   return {
     send:
       ((...args: Parameters<RecordSender["send"]>) => later(() => sender.send(...args))) as Client["send"],
     consume: (topics, given = {}) => now(() => new RecordConsumer(topics, given, readers)),
     work: (topic, given, handle) => now(() => startWorker(topic, given, { ...readers, handle })),
     transaction: (id, run, given = {}) => later(() => transactions.run(id, run, given)),
-    admin: adminOf(adminCluster, later),
+    // An operation may have added partitions.
+    admin: adminOf(adminCluster, (run) => later(run).finally(() => partitions.expire())),
     close,
     [Symbol.asyncDispose]: close,
   };
@@ -117,16 +122,18 @@ function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: Wor
   checkValue("work: the handler", parts.handle, FUNCTION);
   const serdes = parts.formats.serdes(options, "deserialize");
   const cluster = new Cluster(parts.cluster);
-  const member = new ShareWorker(cluster, {
+  const member: ShareWorker = new ShareWorker(cluster, {
     topic,
     groupId: options.group,
     parallel: options.parallel ?? 1,
     stopsWhenEmpty: false,
     async handle(delivery) {
-      const outcome = await runJob(delivery, serdes, parts.handle);
+      const outcome = await runAsJobOf([member, parts.open], () => runJob(delivery, serdes, parts.handle));
       if (outcome.type === "accept") return outcome;
       const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
-      const message = outcome.type === "reject" ? "a job was rejected" : "a job has failed";
+      const end = member.endAtLimit(delivery);
+      const failed = end === null ? "a job has failed" : `a job was ${end}`;
+      const message = outcome.type === "reject" ? "a job was rejected" : failed;
       cluster.options.logger.warn(message, { reason: `${job}: ${outcome.reason}` });
       return outcome;
     },
@@ -137,11 +144,12 @@ function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: Wor
     cluster.close();
     parts.open.delete(worker);
   });
-  const close = () => {
-    member.stop();
-    // `done` reports the failure.
-    return ended.catch(() => {});
-  };
+  const close = () =>
+    closeOwner(member, () => {
+      member.stop();
+      // `done` reports the failure.
+      return ended.catch(() => {});
+    });
   const worker: Worker = { done: ended.catch(throwPublic), close, [Symbol.asyncDispose]: close };
   parts.open.add(worker);
   return worker;

@@ -21,6 +21,7 @@ import {
   type Serdes,
 } from "../../stream/serdes/serde.ts";
 import { textOfBytes } from "../../stream/serdes/small_bytes.ts";
+import { exactValueOf } from "../../stream/serdes/values.ts";
 import { type ClientAccess, commandContext } from "./access.ts";
 
 const NO_HEADERS = Object.freeze({});
@@ -37,13 +38,13 @@ function utf8Of(bytes: Uint8Array): string | null {
   return text.includes("\uFFFD") ? textOf(bytes) : text;
 }
 
-/** Digits that would change when converted to a number, such as a long id, stay text. */
+/** Digits that would change when converted to a number, such as a long id, stay text; inside JSON they are a bigint. */
 function guessedValue(bytes: Uint8Array): unknown {
   const text = utf8Of(bytes);
   if (text === null || !JSON_START.test(text)) return text ?? bytes.slice();
   try {
-    const value = JSON.parse(text);
-    return typeof value === "number" && /^-?\d+$/.test(text) && !Number.isSafeInteger(value) ? text : value;
+    const value = exactValueOf(text);
+    return typeof value === "bigint" ? text : value;
   } catch {
     return text;
   }

@@ -100,7 +100,7 @@ export interface Sent {
 export interface Sender {
   /** Resolves when all in-sync replicas have the record. Records keep the order of the calls, and are stored once. */
   send<V, K>(topic: string, record: RecordToSend<V, K>, options?: SendOptions<V, K>): Promise<Sent>;
-  /** Rejects when one of the records fails; others may be stored then, unless this is a transaction. */
+  /** Rejects when one of the records fails; {@link KafkaError.sent} lists the others, which only a transaction undoes. */
   send<V, K>(
     topic: string,
     records: readonly RecordToSend<V, K>[],
@@ -165,7 +165,7 @@ export interface WorkOptions<V = unknown, K = string> extends Formats<V, K> {
 export interface Worker extends AsyncDisposable {
   /** Resolves when the worker is closed, and rejects when it cannot continue. */
   readonly done: Promise<void>;
-  /** Takes no more records, and resolves when the running jobs are finished and acknowledged. */
+  /** Takes no more records, and resolves when the running jobs are finished and acknowledged; in a job, at once. */
   close(): Promise<void>;
 }
 
@@ -211,6 +211,8 @@ export interface KafkaError extends Error {
   readonly errorCode: number;
   /** Whether the same call may succeed later. */
   readonly retriable: boolean;
+  /** After `send` of several records: the place of each one, or null if it has failed. */
+  readonly sent?: readonly (Sent | null)[];
 }
 
 export function isKafkaError(error: unknown): error is KafkaError;

@@ -11,8 +11,19 @@ import { msOf } from "../../stream/dsl/groups/windows.ts";
 import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
 import { bytesOfText } from "../../stream/serdes/small_bytes.ts";
 import { typeOf } from "../../stream/serdes/values.ts";
-import { ANY, checkOptions, checkValue, integer, orAborted, type Rule, SIGNAL, TEXT } from "./calls.ts";
+import {
+  ANY,
+  checkOptions,
+  checkValue,
+  integer,
+  orAborted,
+  partlySent,
+  type Rule,
+  SIGNAL,
+  TEXT,
+} from "./calls.ts";
 import type { ClientFormats } from "./formats.ts";
+import type { PartitionCounts } from "./partitions.ts";
 
 /** Records of one turn of the event loop share a batch. The brokers decide how large a record may be. */
 export const PRODUCER_OPTIONS = {
@@ -35,19 +46,21 @@ const HEADER_NAME: Rule = ["a text", (name) => typeof name === "string"];
 const HEADER_VALUE: Rule = ["a text, a Uint8Array or null", (value) => value === null || isBytes(value)];
 
 export class RecordSender {
-  readonly #producer: Pick<Producer, "send">;
+  readonly #producer: Pick<Producer, "send" | "useNewPartitions">;
   readonly #formats: ClientFormats;
   readonly #clock: Clock;
+  readonly #partitions: PartitionCounts;
   /** By topic, the last call whose records the producer does not have yet. */
   readonly #waiting = new Map<string, Promise<void>>();
 
   constructor(
-    producer: Pick<Producer, "send">,
-    parts: { readonly formats: ClientFormats; readonly clock: Clock },
+    producer: Pick<Producer, "send" | "useNewPartitions">,
+    parts: { readonly formats: ClientFormats; readonly clock: Clock; readonly partitions: PartitionCounts },
   ) {
     this.#producer = producer;
     this.#formats = parts.formats;
     this.#clock = parts.clock;
+    this.#partitions = parts.partitions;
   }
 
   async send(
@@ -70,13 +83,16 @@ export class RecordSender {
 
   #store(topic: string, records: readonly RecordToSend[], serdes: Serdes): Promise<Sent[]> {
     return new Promise((resolve, reject) => {
-      const sent = new Array<Sent>(records.length);
+      const sent = new Array<Sent | null>(records.length);
+      const errors = new Array<Error>();
       let left = records.length;
-      if (left === 0) return resolve(sent);
+      if (left === 0) return resolve([]);
       const callbackOf = (index: number): RecordCallback => ({ partition, offset, error }) => {
-        if (error !== null) return reject(error);
-        sent[index] = { partition, offset };
-        if (--left === 0) resolve(sent);
+        sent[index] = error === null ? { partition, offset } : null;
+        if (error !== null) errors[index] = error;
+        if (--left > 0) return;
+        if (errors.length === 0) resolve(sent as Sent[]);
+        else reject(sent.length === 1 ? errors[0] : partlySent(errors[sent.indexOf(null)]!, sent));
       };
       const encode = () => Array.from(records, (record) => this.#encode(topic, record, serdes));
       const { keySerde, valueSerde } = serdes;
@@ -84,12 +100,25 @@ export class RecordSender {
       const encoded = (keySerde.beforeWriting ?? valueSerde.beforeWriting) === undefined ? encode() : null;
       const pass = (): Promise<void> | undefined =>
         (keySerde.beforeWriting?.(topic) ?? valueSerde.beforeWriting?.(topic))?.then(pass) ??
-          this.#pass(topic, encoded ?? encode(), { callbackOf, from: 0 });
+          this.#refreshAndPass(topic, encoded ?? encode(), callbackOf);
       const waiting = (this.#waiting.get(topic)?.then(pass) ?? pass())?.catch(reject).then(() => {
         if (this.#waiting.get(topic) === waiting) this.#waiting.delete(topic);
       });
       if (waiting !== undefined) this.#waiting.set(topic, waiting);
     });
+  }
+
+  #refreshAndPass(
+    topic: string,
+    records: readonly ProducerRecord[],
+    callbackOf: (index: number) => RecordCallback,
+  ): Promise<void> | undefined {
+    const pass = () => {
+      this.#producer.useNewPartitions(topic);
+      return this.#pass(topic, records, { callbackOf, from: 0 });
+    };
+    const highest = records.reduce((most, { partition = 0 }) => Math.max(most, partition), 0);
+    return this.#partitions.refresh(topic, highest)?.then(pass) ?? pass();
   }
 
   /** Returns a promise when the producer must look up the topic or has no room. */

@@ -12,12 +12,14 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import { checkOptions, checkValue, FUNCTION, orAborted, SIGNAL, TEXT, throwPublic } from "./calls.ts";
 import { RecordConsumer } from "./consumer.ts";
 import type { ClientFormats } from "./formats.ts";
+import type { PartitionCounts } from "./partitions.ts";
 import { RecordSender } from "./sender.ts";
 
 type Run<T> = (transaction: Transaction) => T | Promise<T>;
 
 interface TransactionsParts {
   readonly formats: ClientFormats;
+  readonly partitions: PartitionCounts;
   readonly producer: Omit<TransactionalProducerOptions, "transactionalId">;
 }
 
@@ -80,6 +82,7 @@ export class Transactions {
     producer.begin();
     const sender = new RecordSender(producer, {
       formats: this.#parts.formats,
+      partitions: this.#parts.partitions,
       clock: this.#cluster.options.clock,
     });
     const calls: Promise<unknown>[] = [];

@@ -16,6 +16,8 @@ import { refusePromise } from "../promises.ts";
 /** The prefix of the text of a typed value. No JSON begins with it. */
 const TYPED = "~";
 const MAX_DEPTH = 1_000;
+/** Types whose bytes are not fields, so that JSON would write `{}`. */
+const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "Blob", "File"]);
 
 type Fields = Record<string, unknown>;
 
@@ -134,6 +136,9 @@ function nearestJson(value: unknown, depth: number): string | undefined {
   const type = typeOf(value);
   if (typeof (value as Fields)["toJSON"] === "function") return JSON.stringify(value);
   if (type === "Uint8Array") return `"${base64Of(value)}"`;
+  if (OPAQUE_BYTES.has(type)) {
+    throw new UsageError(`an object of type ${type} cannot be represented in JSON; expected a Uint8Array`);
+  }
   if (type === "Array" || type === "Set") {
     return `[${Array.from(value as Iterable<unknown>, (one) => inner(one) ?? "null").join()}]`;
   }
