@@ -118,8 +118,50 @@ Deno.test("work: --post keeps a record until the service is up, and waits for pr
   assert.match(work.process.stderr.text, /rejected: status 422: why\n/);
 });
 
+Deno.test("work: a worker takes no record before its service is up, and names the last delivery", async () => {
+  await sluice(["topic", "create", "limit"]);
+  await sluice(["config", "set", "--group", "limit-workers", "share.delivery.count.limit=2"]);
+  const post = ["limit", "--post", `http://127.0.0.1:${freePort()}`];
+  assert.equal(await startWork(...post, "--exit").ended, 0);
+  await sluice(["produce", "limit", "-H", "a-b=1", "-H", "a_b=2"], "job\n");
+  const early = startWork(...post);
+  await until(() => early.process.stderr.text.includes("cannot reach"), "the warning");
+  early.process.signal("SIGTERM");
+  assert.equal(await early.ended, 0);
+  const job = 'echo "$SLUICE_DELIVERY_COUNT $SLUICE_HEADER_A_B $SLUICE_HEADER_A_B_2" >>"$LOG"; exit 1';
+  const work = startWork("limit", "--exit", ...script(job));
+  // Only a terminal gets the summary.
+  Object.assign(work.process.stderr, { isTerminal: true });
+  assert.deepEqual([await work.ended, work.log()], [0, ["1 1 2", "2 1 2"]]);
+  assert.match(
+    work.process.stderr.text,
+    /delivery 2: given up at the delivery limit and dropped: exit code 1/,
+  );
+  assert.match(work.process.stderr.text, /0 accepted, 1 released, 0 rejected, 1 given up/);
+});
+
+Deno.test("work: --delay needs a unit and warns of retention, and --exit says that it waits", async () => {
+  const produce = (delay: string) =>
+    runCommand(["produce", "far", "--delay", delay, "-b", bootstrapOf(shared.address)], { input: "job\n" });
+  assert.match((await produce("5")).stderr, /expected a number with a unit/);
+  assert.doesNotMatch((await produce("1h")).stderr, /deleted/);
+  assert.match((await produce("30d")).stderr, /may be deleted before they are due.*retention.ms=604800000/);
+  const work = startWork("far", "--exit", "--", "true");
+  await until(() => work.process.stderr.text.includes("waiting for unfinished records"), "the note");
+  work.process.signal("SIGTERM");
+  assert.equal(await work.ended, 0);
+});
+
 Deno.test("work: a command line that cannot work is refused before a record is taken", async () => {
+  const scriptWith = (line: string) => {
+    const path = `${temporaryDirectory()}/job`;
+    Deno.writeTextFileSync(path, `${line}\n`, { mode: 0o755 });
+    return ["jobs", "--", path];
+  };
   const cases = [
+    [scriptWith("#!/no/shell -e"), 1, /its interpreter "\/no\/shell" is not/],
+    [scriptWith("#!/usr/bin/env no-such-shell"), 1, /its interpreter "no-such-shell" is not/],
+    [scriptWith("#!/bin/sh\r"), 1, /Windows line ends/],
     [["jobs"], 2, /missing command/],
     [["jobs", "--post", "http://127.0.0.1:1", "--", "true"], 2, /cannot be used together/],
     [["jobs", "--post", "ftp://127.0.0.1"], 2, /invalid URL/],

@@ -1,5 +1,6 @@
 /** `sluice produce`: its flags. */
 
+import { parseDuration } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
@@ -8,7 +9,6 @@ import { parseEscapes } from "../shared/values/escapes.ts";
 import {
   argument,
   choice,
-  duration,
   integer,
   message,
   multiple,
@@ -27,6 +27,13 @@ import { inputFlags } from "./input_flags.ts";
 const separator = valueOf("TEXT", (text) => {
   if (text !== "") return parseEscapes(text);
   throw new UsageError('the separator is empty; expected at least one character, such as "\\t" or ":"');
+});
+
+/** A number alone is refused, because it is easily meant as seconds. */
+const delay = valueOf("DURATION", (text) => {
+  const ms = parseDuration(text);
+  if (ms !== null) return ms;
+  throw new UsageError(`invalid duration "${text}"; expected a number with a unit, such as 500ms, 5s or 2h`);
 });
 
 const schemaPlace = string({ metavar: "SUBJECT|FILE" });
@@ -75,7 +82,7 @@ const flags = {
   partition: optional(option("-p", "--partition", integer({ metavar: "N", min: 0 }), {
     description: message`Send all records to this partition. By default the key selects the partition.`,
   })),
-  delayMs: optional(option("--delay", duration, {
+  delayMs: optional(option("--delay", delay, {
     description:
       message`Make each record due after this time, such as 5m. Workers of "sluice work" wait for it; ordinary consumers see the record at once.`,
   })),

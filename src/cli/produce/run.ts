@@ -140,6 +140,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
       await complain(context, "interrupted before a broker responded; nothing was sent");
       return true;
     }
+    await interrupts.orAsked(warnOfRetention(options, cluster));
     if (writer !== null) await interrupts.orAsked(writer.open());
     if (interrupts.asked) return true;
     const hasJson = options.format !== "line" || writer !== null;
@@ -215,6 +216,17 @@ async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
   const config = "max.message.bytes";
   const values = await topicConfigValues(cluster, [topic], config).catch(() => new Map<string, string>());
   return Number(values.get(topic) ?? MAX_RECORD_BYTES);
+}
+
+/** Retention does not wait for due times. A user who may not read the topic's configs gets no warning. */
+async function warnOfRetention({ topic, delayMs }: ProduceOptions, cluster: Cluster): Promise<void> {
+  if (delayMs === undefined) return;
+  const valueOf = async (config: string) => (await topicConfigValues(cluster, [topic], config)).get(topic);
+  const retentionMs = Number(await valueOf("retention.ms") ?? -1);
+  if (retentionMs < 0 || delayMs < retentionMs || await valueOf("cleanup.policy") === "compact") return;
+  cluster.options.logger.warn("the records may be deleted before they are due", {
+    reason: `--delay is ${delayMs} ms, and topic "${topic}" has retention.ms=${retentionMs}`,
+  });
 }
 
 /** Sends lines until the input ends or the command is stopped. */

@@ -4,7 +4,7 @@ import type { Delivery, Outcome } from "../../client/share/locks.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { sum } from "../../core/collections/lists.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { isExecutable, type RunningCommand, startCommand } from "../../platform/adapters/user_command.ts";
+import { type RunningCommand, startCommand, whyNotRunnable } from "../../platform/adapters/user_command.ts";
 import { within } from "../../platform/time/within.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
@@ -28,7 +28,8 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
     throw new UsageError(`--reject-code is ${rejectCode}; expected an exit code up to 255`);
   }
   // A mistyped command would use up the deliveries of a record.
-  if (!isExecutable(words[0]!)) throw new CommandError(`cannot run "${words[0]}": no such executable file`);
+  const obstacle = whyNotRunnable(words[0]!);
+  if (obstacle !== null) throw new CommandError(`cannot run "${words[0]}": ${obstacle}`);
   // A job may start a worker, whose own jobs must not see the outer record.
   const inherited = Object.entries(process.environment())
     .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))));

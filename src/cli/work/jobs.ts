@@ -5,6 +5,8 @@ import { toBase64 } from "../../core/bytes/base64.ts";
 import { textOf } from "../../core/bytes/utf8.ts";
 
 export interface Jobs {
+  /** Resolves when jobs can run, or after {@link stop}. */
+  ready?(): Promise<void>;
   /** Rejects when no job can run, which stops the worker. */
   run(delivery: Delivery): Promise<Outcome>;
   /** The worker is stopping: jobs that have not begun give up. */
@@ -38,17 +40,23 @@ export function fieldsOf(delivery: Delivery): Map<string, string> {
     ["TIMESTAMP", String(timestamp)],
     ["DELIVERY_COUNT", String(deliveryCount)],
   ]);
+  // Different headers with one variable name, such as `a-b` and `a_b`, are numbered from the second on.
+  const uses = new Map<string, number>();
   const set = (name: string, bytes: Uint8Array | null) => {
-    fields.delete(name);
-    fields.delete(`${name}_BASE64`);
     if (bytes === null) return;
     const text = bytes.includes(0) ? null : textOf(bytes);
-    fields.set(text === null ? `${name}_BASE64` : name, text ?? toBase64(bytes));
+    let free;
+    do {
+      const use = (uses.get(name) ?? 0) + 1;
+      uses.set(name, use);
+      free = `${name}${use === 1 ? "" : `_${use}`}${text === null ? "_BASE64" : ""}`;
+    } while (fields.has(free));
+    fields.set(free, text ?? toBase64(bytes));
   };
   if (value === null) fields.set("TOMBSTONE", "1");
   set("KEY", key);
-  for (const header of headers) {
-    set(`HEADER_${header.key.replaceAll(/\W/g, "_").toUpperCase()}`, header.value);
+  for (const [name, bytes] of new Map(headers.map((header) => [header.key, header.value]))) {
+    set(`HEADER_${name.replaceAll(/\W/g, "_").toUpperCase()}`, bytes);
   }
   return fields;
 }

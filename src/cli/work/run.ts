@@ -12,21 +12,27 @@ import { commandJobs } from "./command_jobs.ts";
 import type { Jobs } from "./jobs.ts";
 import { serviceJobs } from "./service_jobs.ts";
 
+const WAITING = "waiting for unfinished records: they are not due yet, wait for a retry or a dead letter, " +
+  "or are held by other workers";
+
 export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {
   const jobs = jobsOf(options, context);
-  const counts = { accept: 0, release: 0, reject: 0 };
+  const counts = { accept: 0, release: 0, reject: 0, givenUp: 0 };
   await withCluster(options, context, async (cluster) => {
-    const worker = new ShareWorker(cluster, {
+    const worker: ShareWorker = new ShareWorker(cluster, {
       topic: options.topic,
       groupId: options.group,
       parallel: options.parallel,
       stopsWhenEmpty: options.exit,
+      ready: jobs.ready?.(),
+      onWaiting: () => void sayLine(context, `${context.command}: ${WAITING}`).catch(() => {}),
       async handle(delivery) {
         const outcome = await jobs.run(delivery);
-        counts[outcome.type]++;
+        const end = outcome.type === "release" ? worker.endAtLimit(delivery) : null;
+        counts[end === null ? outcome.type : "givenUp"]++;
         if (outcome.type === "accept") return outcome;
         const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
-        const result = outcome.type === "reject" ? "rejected" : "released";
+        const result = end ?? (outcome.type === "reject" ? "rejected" : "released");
         // A closed standard error must not change the outcome.
         await sayLine(context, `${context.command}: ${job}: ${result}: ${outcome.reason}`).catch(() => {});
         return outcome;
@@ -43,11 +49,13 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
     try {
       await worker.run();
     } finally {
+      jobs.stop();
       for (const release of [...releases, interrupts.release]) release();
     }
   });
-  const [accepted, released, rejected] = Object.values(counts).map((count) => withCommas(count));
-  await tell(context, `${accepted} accepted, ${released} released, ${rejected} rejected`);
+  const [accepted, released, rejected, givenUp] = Object.values(counts).map((count) => withCommas(count));
+  const rest = counts.givenUp === 0 ? "" : `, ${givenUp} given up`;
+  await tell(context, `${accepted} accepted, ${released} released, ${rejected} rejected${rest}`);
 }
 
 function jobsOf(options: WorkOptions, context: CliContext): Jobs {

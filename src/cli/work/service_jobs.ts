@@ -19,6 +19,8 @@ const MAX_RESPONSE_BYTES = 65_536;
 const DETAIL_LENGTH = 500;
 /** The errors of the runtimes for a request that has not reached the service. */
 const NOT_SENT = /connection refused|cannot be resolved|failed to lookup|no route to host|certificate/i;
+const PROXY_VARIABLE = /^(https?|all)_proxy$/i;
+const PROBE_TIMEOUT_MS = 2_000;
 
 export function serviceJobs(given: URL, options: WorkOptions, context: CliContext): Jobs {
   const { jobTimeoutMs, rejectCode = REJECT_STATUS } = options;
@@ -29,9 +31,12 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
     throw new UsageError(`--reject-code is ${rejectCode}; expected an HTTP status from 300 on`);
   }
   const { url, login } = withoutLogin(given);
-  const isLocal = url.protocol === "http:" && isLoopback(url.hostname.replaceAll(/[[\]]/g, ""));
+  const host = url.hostname.replaceAll(/[[\]]/g, "");
+  const isLocal = url.protocol === "http:" && isLoopback(host);
   let isStopping = false;
   let isDown = false;
+  const tellDown = (error: unknown) =>
+    sayLine(context, `cannot reach ${url.origin}, retrying: ${messageOf(error)}`);
 
   /** An error when there is no response. */
   async function post(delivery: Delivery): Promise<Outcome | Error> {
@@ -66,12 +71,31 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
       isDown = result instanceof Error && NOT_SENT.test(result.message);
       if (!(result instanceof Error)) return result;
       if (!isDown || isStopping) return { type: "release", reason: result.message };
-      if (!wasDown) await sayLine(context, `cannot reach ${url.origin}, retrying: ${result.message}`);
+      if (!wasDown) await tellDown(result);
       await retries.next();
     }
   }
 
-  return { run, stop: () => void (isStopping = true), kill() {} };
+  /** Waits while the service refuses connections. A record that a stopping worker holds loses a delivery. */
+  async function ready(): Promise<void> {
+    const hasProxy = Object.keys(context.process.environment()).some((name) => PROXY_VARIABLE.test(name));
+    if (hasProxy && !isLocal) return;
+    const address = { host, port: Number(url.port || (url.protocol === "https:" ? 443 : 80)) };
+    const retries = new Retries(platform);
+    while (!isStopping) {
+      try {
+        return (await platform.network.connect(address, { timeoutMs: PROBE_TIMEOUT_MS })).close();
+      } catch (error) {
+        // The first job reports other errors.
+        if (!NOT_SENT.test(messageOf(error))) return;
+        if (!isDown) await tellDown(error).catch(() => {});
+        isDown = true;
+      }
+      await retries.next();
+    }
+  }
+
+  return { ready, run, stop: () => void (isStopping = true), kill() {} };
 }
 
 /** Runtimes refuse a URL with a user, so the login becomes a header. */

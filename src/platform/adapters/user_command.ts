@@ -23,6 +23,8 @@ export interface RunningCommand {
 
 /** How long to wait for the end of standard error, which a process in the background may keep open. */
 const STDERR_WAIT_MS = 200;
+/** Linux reads this much of a `#!` line. */
+const SHEBANG_BYTES = 256;
 
 /** Starts the command in a process group of its own, so that Ctrl-C does not interrupt it. */
 export function startCommand([program, ...args]: readonly string[], options: CommandOptions): RunningCommand {
@@ -57,12 +59,41 @@ export function startCommand([program, ...args]: readonly string[], options: Com
   };
 }
 
-/** Whether a path, or a name in PATH, is a file that this user may execute. Windows has rules of its own: true there. */
-export function isExecutable(program: string): boolean {
-  if (process.platform === "win32") return true;
+/** Why a path, or a name in PATH, cannot be started; null if no reason is known. Windows has rules of its own. */
+export function whyNotRunnable(program: string): string | null {
+  if (process.platform === "win32") return null;
+  const path = findExecutable(program);
+  if (path === undefined) return "no such executable file";
+  const missing = interpretersOf(path).find((one) => findExecutable(one) === undefined);
+  if (missing === undefined) return null;
+  const hint = missing.endsWith("\r") ? "; the script has Windows line ends" : "";
+  return `its interpreter ${JSON.stringify(missing)} is not an executable file${hint}`;
+}
+
+/** The program in the `#!` line of a script, and the one that it starts if it is `env`. */
+function interpretersOf(path: string): string[] {
+  const start = new Uint8Array(SHEBANG_BYTES);
+  try {
+    const file = fs.openSync(path, "r");
+    try {
+      fs.readSync(file, start);
+    } finally {
+      fs.closeSync(file);
+    }
+  } catch {
+    // A program may be executable without being readable.
+    return [];
+  }
+  const line = /^#!([^\n]*)\n/.exec(new TextDecoder().decode(start))?.[1] ?? "";
+  const [first, second] = line.match(/[^ \t]+/g) ?? [];
+  if (first === undefined) return [];
+  return first.endsWith("/env") && second !== undefined && !/^-|=/.test(second) ? [first, second] : [first];
+}
+
+function findExecutable(program: string): string | undefined {
   const folders = (process.env["PATH"] ?? "/usr/bin:/bin").split(delimiter);
   const paths = program.includes("/") ? [program] : folders.map((folder) => join(folder, program));
-  return paths.some((path) => {
+  return paths.find((path) => {
     try {
       fs.accessSync(path, fs.constants.X_OK);
       return fs.statSync(path).isFile();
