@@ -5759,13 +5759,13 @@ function SendAgainDialog({ record, onClose }) {
 
 var MAX_EXPORT_LENGTH = 1e9;
 var REQUEST_LENGTH = 250000;
-function useAllMatches(search) {
+function useAllMatches(search, isolation) {
   const stop = useMemo(() => new AbortController, []);
   useEffect(() => () => stop.abort(), []);
   const status = useSignal("");
   const forEach = async (take) => {
     let matches = 0;
-    for await (const { records, progress } of search.allMatches(stop.signal)) {
+    for await (const { records, progress } of search.allMatches(isolation, stop.signal)) {
       await take(records, stop.signal);
       matches += records.length;
       status.value = \`\${plural(matches, "match", "matches")}; read \${count(progress.covered)} of \${count(progress.total)}\`;
@@ -5777,9 +5777,28 @@ function useAllMatches(search) {
     children: status.value
   }) };
 }
+function Conditions({ search: { isEdited, conditions, topic } }) {
+  if (isEdited)
+    return /* @__PURE__ */ jsx(Note, {
+      tone: "bad",
+      children: "The search form has changed. Cancel, and press Search first."
+    });
+  if (conditions.length === 0)
+    return /* @__PURE__ */ jsxs("p", {
+      children: [
+        "The search has no filter: all records of ",
+        topic,
+        " match."
+      ]
+    });
+  return /* @__PURE__ */ jsx("pre", {
+    children: conditions.map(([name, text]) => \`\${name}: \${text}\`).join(\`
+\`)
+  });
+}
 function ExportDialog({ search, columns, onClose }) {
   const ending = useSignal("jsonl");
-  const { forEach, status } = useAllMatches(search);
+  const { forEach, status } = useAllMatches(search, "read_uncommitted");
   const save = async () => {
     const name = \`\${search.topic}.\${ending.value}\`;
     const { mediaType, head, line } = exportFormats[ending.value];
@@ -5799,9 +5818,13 @@ function ExportDialog({ search, columns, onClose }) {
   return /* @__PURE__ */ jsxs(FormDialog, {
     title: "Export all matches",
     action: "Export",
+    ready: !search.isEdited,
     onSubmit: save,
     onClose,
     children: [
+      /* @__PURE__ */ jsx(Conditions, {
+        search
+      }),
       /* @__PURE__ */ jsx(Choice, {
         label: "Format",
         value: ending,
@@ -5814,7 +5837,7 @@ function ExportDialog({ search, columns, onClose }) {
 }
 function SendAllDialog({ search, onClose }) {
   const target = useTarget("");
-  const { forEach, status } = useAllMatches(search);
+  const { forEach, status } = useAllMatches(search, "read_committed");
   const sent = useSignal(null);
   const send = async () => {
     const to = { cluster: target.cluster.value, topic: target.topic.value };
@@ -5835,13 +5858,16 @@ function SendAllDialog({ search, onClose }) {
   return /* @__PURE__ */ jsxs(FormDialog, {
     title: "Send all matches again",
     action: "Send",
-    ready: target.topic.value !== "" && sent.value === null,
+    ready: !search.isEdited && target.topic.value !== "" && sent.value === null,
     closing: sent.value === null ? "Cancel" : "Close",
     onSubmit: send,
     onClose,
     children: [
+      /* @__PURE__ */ jsx(Conditions, {
+        search
+      }),
       /* @__PURE__ */ jsx("p", {
-        children: "Every match up to the present end is sent with its key, value and headers, and a new timestamp."
+        children: "Every match is sent with its key, value and headers, and a new timestamp. Aborted records are skipped, and each partition is read up to its first open transaction."
       }),
       /* @__PURE__ */ jsx(TargetFields2, {
         target
@@ -5970,6 +5996,13 @@ class RecordSearch {
       ...Object.fromEntries(TERMS.map((name) => [name, this[name].value || null]))
     };
   }
+  get conditions() {
+    const { order: _, ignoreCase: __, ...conditions } = this.#query;
+    return Object.entries(conditions);
+  }
+  get isEdited() {
+    return JSON.stringify({ ...this.#terms, ...this.#range }) !== JSON.stringify(this.#query);
+  }
   async start(partitions) {
     this.stop();
     const terms = this.#terms;
@@ -6006,8 +6039,8 @@ class RecordSearch {
     this.#stop.abort();
     this.isBusy.value = false;
   }
-  async* allMatches(stop) {
-    const steps = new SearchSteps(this.topic, { ...this.#query, order: "partition" });
+  async* allMatches(isolation, stop) {
+    const steps = new SearchSteps(this.topic, { ...this.#query, order: "partition", isolation });
     while (steps.progress?.isDone !== true) {
       yield { records: await steps.next(BULK_PAGE, stop), progress: steps.progress };
     }

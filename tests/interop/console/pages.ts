@@ -108,7 +108,13 @@ async function records(page: Page, rest: Rest): Promise<void> {
   await submit(page, "Send", { "To topic": "pages-target", "Value": "edited" });
   await shows(page, "dialog", "Sent to pages-target");
   await page.keyboard.press("Escape");
+  await page.getByLabel("Filter").fill("value.total == 1");
   await press(page, "Send all matches again");
+  await shows(page, "dialog", "press Search first");
+  await page.keyboard.press("Escape");
+  await page.getByLabel("Filter").fill("value.total >= 117");
+  await press(page, "Send all matches again");
+  await shows(page, "dialog", "filter: value.total >= 117");
   await submit(page, "Send", { "To topic": "pages-target" });
   await shows(page, "dialog", "Sent 3 records");
   await page.keyboard.press("Escape");

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { startCluster } from "../../harness/cluster.ts";
+import { runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { Rest } from "../../harness/rest.ts";
@@ -65,7 +66,7 @@ Deno.test(
   async () => {
     await using cluster = await startCluster({
       nodes: 2,
-      configs: { "auto.leader.rebalance.enable": false },
+      configs: { "auto.leader.rebalance.enable": false, "transaction.state.log.num.partitions": 1 },
     });
     await using other = await startBroker();
     const env = { XDG_CONFIG_HOME: temporaryDirectory() };
@@ -107,7 +108,13 @@ Deno.test(
       await rest.done("PATCH", "/brokers/2/configs", { configs: { "cordoned.log.dirs": null } });
       await becomes(async () => (await rest.done("GET", "/cluster/status")).brokers[1].state, "alive");
     }
+    const aborted = await runCommand(
+      ["produce", "moved", "--format", "csv", "--transaction", "-b", cluster.bootstrap],
+      { input: "id,n\n1,a\n2\n" },
+    );
+    assert.match(aborted.stderr, /the transaction was aborted/);
     await page.goto(`${dashboard.url}/#/topics/moved/records`);
+    await page.getByText("2 matches").waitFor();
     await click("Send all matches again");
     await page.getByLabel("To cluster").selectOption({ label: "other" });
     await page.getByLabel("To topic").selectOption("copy");

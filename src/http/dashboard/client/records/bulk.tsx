@@ -3,6 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
+import type { Isolation } from "../../../../client/offsets.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import { printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
@@ -21,7 +22,7 @@ const MAX_EXPORT_LENGTH = 1_000_000_000;
 const REQUEST_LENGTH = 250_000;
 
 /** Runs a search to its end, or until the dialog closes, and shows its progress. */
-function useAllMatches(search: RecordSearch) {
+function useAllMatches(search: RecordSearch, isolation: Isolation) {
   const stop = useMemo(() => new AbortController(), []);
   useEffect(() => () => stop.abort(), []);
   const status = useSignal("");
@@ -29,7 +30,7 @@ function useAllMatches(search: RecordSearch) {
     take: (records: readonly RecordJson[], stop: AbortSignal) => void | Promise<void>,
   ) => {
     let matches = 0;
-    for await (const { records, progress } of search.allMatches(stop.signal)) {
+    for await (const { records, progress } of search.allMatches(isolation, stop.signal)) {
       await take(records, stop.signal);
       matches += records.length;
       status.value = `${plural(matches, "match", "matches")}; read ${count(progress.covered)} of ${
@@ -40,11 +41,18 @@ function useAllMatches(search: RecordSearch) {
   return { forEach, status: <p class="quiet" role="status">{status.value}</p> };
 }
 
+/** The search that a dialog repeats. */
+function Conditions({ search: { isEdited, conditions, topic } }: { search: RecordSearch }) {
+  if (isEdited) return <Note tone="bad">The search form has changed. Cancel, and press Search first.</Note>;
+  if (conditions.length === 0) return <p>The search has no filter: all records of {topic} match.</p>;
+  return <pre>{conditions.map(([name, text]) => `${name}: ${text}`).join("\n")}</pre>;
+}
+
 export function ExportDialog(
   { search, columns, onClose }: { search: RecordSearch; columns: readonly string[]; onClose: () => void },
 ) {
   const ending = useSignal("jsonl");
-  const { forEach, status } = useAllMatches(search);
+  const { forEach, status } = useAllMatches(search, "read_uncommitted");
   const save = async () => {
     const name = `${search.topic}.${ending.value}`;
     const { mediaType, head, line } = exportFormats[ending.value]!;
@@ -62,7 +70,14 @@ export function ExportDialog(
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
   };
   return (
-    <FormDialog title="Export all matches" action="Export" onSubmit={save} onClose={onClose}>
+    <FormDialog
+      title="Export all matches"
+      action="Export"
+      ready={!search.isEdited}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <Conditions search={search} />
       <Choice
         label="Format"
         value={ending}
@@ -78,7 +93,7 @@ export function ExportDialog(
 
 export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClose: () => void }) {
   const target = useTarget("");
-  const { forEach, status } = useAllMatches(search);
+  const { forEach, status } = useAllMatches(search, "read_committed");
   const sent = useSignal<number | null>(null);
   const send = async () => {
     const to = { cluster: target.cluster.value, topic: target.topic.value };
@@ -100,12 +115,16 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
     <FormDialog
       title="Send all matches again"
       action="Send"
-      ready={target.topic.value !== "" && sent.value === null}
+      ready={!search.isEdited && target.topic.value !== "" && sent.value === null}
       closing={sent.value === null ? "Cancel" : "Close"}
       onSubmit={send}
       onClose={onClose}
     >
-      <p>Every match up to the present end is sent with its key, value and headers, and a new timestamp.</p>
+      <Conditions search={search} />
+      <p>
+        Every match is sent with its key, value and headers, and a new timestamp. Aborted records are skipped,
+        and each partition is read up to its first open transaction.
+      </p>
       <TargetFields target={target} />
       {status}
       {sent.value !== null && <Note tone="good">Sent {plural(sent.value, "record")}.</Note>}

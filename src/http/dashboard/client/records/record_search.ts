@@ -1,6 +1,7 @@
 /** The state of the records screen: its form, and the records that the server's search or stream has found. */
 
 import { batch, signal } from "@preact/signals";
+import type { Isolation } from "../../../../client/offsets.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import type { SearchResult } from "../../../rest/records/browse.ts";
 import { path, request } from "../api.ts";
@@ -125,6 +126,17 @@ export class RecordSearch {
     };
   }
 
+  /** The conditions of the last search, by name. */
+  get conditions(): readonly (readonly [string, string])[] {
+    const { order: _, ignoreCase: __, ...conditions } = this.#query;
+    return Object.entries(conditions);
+  }
+
+  /** Whether the form has changed since the last search. */
+  get isEdited(): boolean {
+    return JSON.stringify({ ...this.#terms, ...this.#range }) !== JSON.stringify(this.#query);
+  }
+
   /** Starts again with the current form; each of the `partitions` gets a place on the first page. */
   async start(partitions: number): Promise<void> {
     this.stop();
@@ -169,9 +181,10 @@ export class RecordSearch {
 
   /** Repeats the last search up to the present end, in the order of the offsets. */
   async *allMatches(
+    isolation: Isolation,
     stop: AbortSignal,
   ): AsyncGenerator<Pick<SearchResult, "records"> & { readonly progress: Progress }> {
-    const steps = new SearchSteps(this.topic, { ...this.#query, order: "partition" });
+    const steps = new SearchSteps(this.topic, { ...this.#query, order: "partition", isolation });
     while (steps.progress?.isDone !== true) {
       yield { records: await steps.next(BULK_PAGE, stop), progress: steps.progress! };
     }
