@@ -63,6 +63,8 @@ Deno.test("CSV reads the same with any delimiter, line end and encoding", async 
       stderr,
     );
   }
+  const quoted = await produced(["--format", "csv"], 'email\na\n\n""\r\n\r\nb\n', "%v");
+  assert.deepEqual(quoted.records, ['{"email":"a"}', '{"email":""}', '{"email":"b"}']);
   const long = await produced(CSV, `id,n,text\n${`1,2,"${"é\n".repeat(100)}"\n`.repeat(2_000)}`);
   assert.deepEqual([long.records.length, new Set(long.records).size], [2_000, 1]);
 });
@@ -72,8 +74,10 @@ Deno.test("input that cannot be read is refused with its place and cause", async
   const cases: readonly (readonly [readonly string[], string | Uint8Array, RegExp, stored: number])[] = [
     [CSV, "id,n\n1,2\n1,2,3\n4,5", /row 3: the header line has 2 columns, and this row has 3/, 2],
     [CSV, "id;n\n1;2,5", /row 2: column "n": "2,5" is not JSON/, 0],
-    [CSV, 'id,n\n1,2\n"3,4\n5,6', /row 3: Quote Not Closed.*all later ones were not sent/, 1],
-    [CSV, 'id,n\n1,2\n3"x,4\n5,6\n', /row 3: Invalid Opening Quote/, 1],
+    [CSV, 'id,n\n1,2\n"3,4\n5,6', /row 3: a cell has no closing quote.*all later ones were not sent/, 1],
+    [CSV, 'id,n\n1,2\n3"x,4\n5,6\n', /row 3: a cell has a quote[^]*1 of 1 earlier records were stored/, 1],
+    [CSV, Uint8Array.from('id,n\n1,"2"\n\xfc,4\n5,6', (one) => one.charCodeAt(0)), /row 3: .*UTF-8/, 1],
+    [json, '[{"id":1}]', /unknown record field "id".*wrap it/, 0],
     [CSV, "Prices\nid,n\n1,2", /row 1: unknown column "n"; the header line has Prices/, 0],
     [CSV, "id,n,id\n1,2,3", /the column "id" twice/, 0],
     [CSV, "id,n;x\n1,2", /choose one with --delimiter/, 0],

@@ -7,7 +7,14 @@ import { CsvError, Parser } from "csv-parse";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { parseExact, printExact } from "../../core/text/exact_json.ts";
-import { type ByteSource, chunksOf, generatedLines, type Line, type Lines } from "../shared/records/lines.ts";
+import {
+  type ByteSource,
+  chunksOf,
+  generatedLines,
+  type Line,
+  type Lines,
+  UnreadableRest,
+} from "../shared/records/lines.ts";
 import type { ProduceOptions } from "./command.ts";
 
 type CsvOptions = Pick<ProduceOptions, "keyColumn" | "jsonColumns" | "delimiter">;
@@ -15,19 +22,33 @@ type CsvOptions = Pick<ProduceOptions, "keyColumn" | "jsonColumns" | "delimiter"
 /** Stands for the header and for empty rows, which are counted and not sent. */
 const NO_RECORD = new Uint8Array(0);
 const DELIMITERS = [",", ";", "\t"];
+const QUOTE_ADVICE = 'put the whole cell in quotes, and write each quote in it as ""';
+/** The reasons for the parser's error codes. */
+const REASONS: Readonly<Record<string, string>> = {
+  INVALID_OPENING_QUOTE: `a cell has a quote but does not begin with one; ${QUOTE_ADVICE}`,
+  CSV_INVALID_CLOSING_QUOTE: `a cell continues after its closing quote; ${QUOTE_ADVICE}`,
+  CSV_QUOTE_NOT_CLOSED: "a cell has no closing quote",
+  CSV_MAX_RECORD_SIZE: "the row is too long, or a cell has no closing quote",
+};
+
+/** The cells of a row, and its text. */
+interface Row {
+  readonly record: string[];
+  readonly raw: string;
+}
 
 export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: number): Lines {
   return generatedLines("row", recordsOf(rowsOf(source, options, maxBytes), options));
 }
 
 /** An error that makes the rest of the input unreadable becomes its last line. */
-async function* recordsOf(batches: AsyncIterable<string[][]>, options: CsvOptions): AsyncGenerator<Line[]> {
+async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
   let names: readonly string[] | null = null;
   const lines: Line[] = [];
   try {
     for await (const rows of batches) {
-      for (const cells of rows) {
-        const isEmpty = cells.every((cell) => cell.trim() === "");
+      for (const { record: cells, raw } of rows) {
+        const isEmpty = cells.every((cell) => cell.trim() === "") && !raw.includes('"');
         if (!isEmpty && names !== null) lines.push(recordOf(cells, names, options));
         else {
           if (!isEmpty) names = headerOf(cells, options);
@@ -38,7 +59,8 @@ async function* recordsOf(batches: AsyncIterable<string[][]>, options: CsvOption
     }
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof CsvError)) throw error;
-    yield [...lines, new UsageError(`${error.message}; this row and all later ones were not sent`)];
+    const reason = (error instanceof CsvError ? REASONS[error.code] : null) ?? error.message;
+    yield [...lines, new UnreadableRest(`${reason}; this row and all later ones were not sent`)];
   }
 }
 
@@ -47,8 +69,8 @@ async function* rowsOf(
   source: ByteSource,
   options: CsvOptions,
   maxBytes: number,
-): AsyncGenerator<string[][]> {
-  const rows: string[][] = [];
+): AsyncGenerator<Row[]> {
+  const rows: Row[] = [];
   let parser: Parser | undefined;
   for await (const text of textsOf(source, maxBytes)) {
     parser ??= new Parser({
@@ -56,7 +78,8 @@ async function* rowsOf(
       record_delimiter: ["\r\n", "\n", "\r"],
       relax_column_count: true,
       max_record_size: maxBytes,
-      on_record: (cells) => void rows.push(cells),
+      raw: true,
+      on_record: (row: unknown) => void rows.push(row as Row),
       // The callbacks of `write` and `end` get the errors.
     }).on("error", () => {});
     const error = await new Promise((resolve) => parser!.write(text, resolve));
@@ -70,24 +93,28 @@ async function* rowsOf(
 
 /** The text in pieces; the first piece contains the whole header line. */
 async function* textsOf(source: ByteSource, maxBytes: number): AsyncGenerator<string> {
-  const decoder = new TextDecoder("utf-8", { fatal: true });
-  const decode = (chunk?: Uint8Array) => {
+  const [strict, lenient] = [new TextDecoder("utf-8", { fatal: true }), new TextDecoder()];
+  let text = "";
+  function* append(chunk?: Uint8Array): Generator<string> {
+    const options = { stream: chunk !== undefined };
+    const piece = lenient.decode(chunk, options);
     try {
-      return decoder.decode(chunk, { stream: chunk !== undefined });
+      text += strict.decode(chunk, options);
     } catch {
+      // The earlier rows are valid. The parser looks ahead, so it needs padding to finish the last of them.
+      yield `${text}${piece.slice(0, piece.indexOf("\uFFFD"))}????????`;
       throw new UsageError("the input is neither UTF-8 nor UTF-16; save it as UTF-8");
     }
-  };
-  let text = "";
+  }
   let hasHeader = false;
   for await (const chunk of chunksOf(source)) {
-    text += decode(chunk);
+    yield* append(chunk);
     hasHeader ||= /[\r\n]/.test(text.trimStart()) || text.length > maxBytes;
     if (!hasHeader) continue;
     yield text;
     text = "";
   }
-  text += decode();
+  yield* append();
   if (text !== "") yield text;
 }
 

@@ -16,7 +16,7 @@ import { showProgress } from "../shared/terminal/progress.ts";
 import { checkTogether } from "./check_options.ts";
 import type { ProduceOptions } from "./command.ts";
 import { givenLines, readLines } from "./input.ts";
-import { type ByteSource, type Lines, TOO_LONG } from "../shared/records/lines.ts";
+import { type ByteSource, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
 import type { Draft } from "../shared/records/json_record.ts";
 import { type RecordMaker, recordMaker } from "./records.ts";
@@ -54,6 +54,8 @@ class Tally {
   bytes = 0;
   /** Whether the transaction was aborted, so that no record counts. */
   isAborted = false;
+  /** Why the rest of the input was not read; the number of its records is unknown. */
+  unread: string | null = null;
   /** Whether the user was informed that brokers are temporarily rejecting records. */
   isRetryTold = false;
   /** The first reasons why records were not stored. */
@@ -95,6 +97,14 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
       source.close();
     }
   });
+  if (tally.unread !== null) {
+    const end = options.transaction
+      ? "the transaction was aborted"
+      : `${withCommas(tally.stored)} of ${
+        withCommas(tally.stored + tally.failed)
+      } earlier records were stored`;
+    return await complain(context, ...tally.reasons, tally.unread, end);
+  }
   if (tally.failed > 0) {
     const count = `${withCommas(tally.failed)} of ${withCommas(tally.stored + tally.failed)}`;
     const end = options.transaction ? ", so the transaction was aborted" : "";
@@ -202,7 +212,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
       tally.onFailure("interrupted before the brokers had stored all records", tally.underWay);
     }
     if (transaction !== undefined) {
-      tally.isAborted = tally.failed > 0 || interrupts.asked;
+      tally.isAborted = tally.failed > 0 || tally.unread !== null || interrupts.asked;
       await endTransaction(transaction, !tally.isAborted);
     }
     return interrupts.asked;
@@ -276,7 +286,9 @@ async function feed(
       } catch (error) {
         if (!(error instanceof UsageError)) throw error;
         if (drafts.size > 0) await sendDrafts();
-        tally.onFailure(`${lines.unit} ${number}: ${error.message}`);
+        const reason = `${lines.unit} ${number}: ${error.message}`;
+        if (error instanceof UnreadableRest) tally.unread = reason;
+        else tally.onFailure(reason);
         continue;
       }
       if (record === null) continue;

@@ -64,7 +64,9 @@ export function jsonRecord(
   if (!isFields(parsed)) throw new UsageError('expected an object such as {"key":"a","value":"b"}');
   const fields = parsed;
   for (const name of Object.keys(fields)) {
-    if (!known.has(name)) throw new UsageError(`unknown record field "${name}"; expected ${wanted()}`);
+    if (known.has(name)) continue;
+    const hint = "value" in fields ? "" : '. To send the object as a value, wrap it: {"value": ...}';
+    throw new UsageError(`unknown record field "${name}"; expected ${wanted()}${hint}`);
   }
   if (!("value" in fields) && !("valueBase64" in fields)) {
     throw new UsageError('missing "value"; use null for a tombstone');

@@ -1,6 +1,6 @@
 /** Splits a stream of bytes into lines, without copying each line. */
 
-import type { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../core/errors.ts";
 
 /** Where bytes come from: standard input or a file. */
 export interface ByteSource {
@@ -39,6 +39,9 @@ export function generatedLines(unit: string, batches: AsyncIterator<Line[]> | It
     },
   };
 }
+
+/** The last line of an input whose rest cannot be read. */
+export class UnreadableRest extends UsageError {}
 
 /** The chunks of a source. Each is valid until the next one is read. */
 export async function* chunksOf(source: ByteSource): AsyncGenerator<Uint8Array> {
