@@ -186,8 +186,17 @@ class Compiler {
     );
   }
 
+  /** Text that is compared with `timestamp` is a time. */
+  #operand(node: Node, operator: string, other: Node): Evaluate {
+    const isTime = /^[<>=!]=*$/.test(operator) && other["name"] === "timestamp" &&
+      !this.#parameters.includes("timestamp") && typeof node["value"] === "string" &&
+      !/^\d{5,}$/.test(node["value"]);
+    return isTime ? this.#time({ type: "Identifier", name: "Date" }, node) : this.compile(node);
+  }
+
   #binary(node: jsep.BinaryExpression): Evaluate {
-    const [left, right] = [this.compile(node.left), this.compile(node.right)];
+    const left = this.#operand(node.left, node.operator, node.right);
+    const right = this.#operand(node.right, node.operator, node.left);
     if (node.operator === "&&") return (scope) => left(scope) && right(scope);
     if (node.operator === "||") return (scope) => left(scope) || right(scope);
     if (node.operator === "??") return (scope) => left(scope) ?? right(scope);

@@ -55,11 +55,11 @@ export async function recordFilter(
 ): Promise<Filter> {
   const tests: RecordTest[] = [];
   if (key !== undefined) {
-    const contains = finderOf(key, ignoreCase);
+    const contains = textFinder(key, ignoreCase);
     tests.push((record) => contains(record.key) || contains(record.decodedKey?.json));
   }
   if (value !== undefined) {
-    const contains = finderOf(value, ignoreCase);
+    const contains = textFinder(value, ignoreCase);
     tests.push((record) => contains(record.value) || contains(record.decodedValue?.json));
   }
   if (header !== undefined) tests.push(hasHeader(header));
@@ -71,6 +71,23 @@ export async function recordFilter(
       : (record, partition) => tests.every((test) => test(record, partition)),
     exactKey: expression?.exactKey ?? null,
   };
+}
+
+/** Also finds characters that JSON writers often escape, such as `\u00e9`. */
+function textFinder(term: string, ignoreCase: boolean): ReturnType<typeof finderOf> {
+  const contains = finderOf(term, ignoreCase);
+  if (!/[^ -~]|[<>&'=+]/.test(term)) return contains;
+  const hasEscape = finderOf("\\u", false);
+  return (bytes) => contains(bytes) || (hasEscape(bytes) && contains(unescaped(bytes!)));
+}
+
+function unescaped(bytes: Uint8Array): Uint8Array {
+  return encodeUtf8(
+    decodeUtf8(bytes, 0, bytes.length).replaceAll(
+      /\\(?:u([\da-fA-F]{4})|\\)/g,
+      (whole, code?: string) => code === undefined ? whole : String.fromCharCode(parseInt(code, 16)),
+    ),
+  );
 }
 
 const lowerAscii = (byte: number) => byte >= 65 && byte <= 90 ? byte + 32 : byte;

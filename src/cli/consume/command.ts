@@ -28,7 +28,7 @@ const flags = {
   })),
   until: optional(option("--until", position, {
     description:
-      message`Where to stop in each partition (exclusive), in the same format as --from. Waits for a time in the future, unless --exit is given.`,
+      message`Where to stop in each partition (exclusive), in the same format as --from. Waits for a time in the future, unless --exit is given. A time stops at the first record that reaches it; if timestamps are out of order, use --filter on timestamp.`,
   })),
   partitions: multiple(option("-p", "--partition", integer({ metavar: "N", min: 0 }), {
     description: message`Only this partition. May be repeated.`,

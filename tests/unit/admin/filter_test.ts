@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { parseFilter } from "../../../src/admin/records/filter.ts";
+import { recordFilter } from "../../../src/admin/records/search_terms.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import type { ReadableRecord } from "../../../src/registry/reading/readable_records.ts";
 
@@ -30,6 +31,7 @@ Deno.test("filters that are true, and false with a ! in front", async () => {
     'value.name == "Zo\\u00eb" && value.name.toUpperCase().endsWith("Ë") && value.name.length === 3',
     'headers["trace-id"] == 7 && headers["trace-id"] !== 7 && headers.other === undefined',
     'timestamp == Date.parse("2026-01-31") && timestamp < Date.parse("2026-01-31T00:00:01Z")',
+    'timestamp < "2026-02-01" && "2026-01-30T23:59" < timestamp && timestamp === "2026-01-31"',
     'value.tags.includes(2) && !value.tags.includes("2") && value.tags[0] == "a" && ["eu-7", "x"].includes(key)',
     "value.items.some(item => item.price > 5) && !value.items.every(item => item.price > 5)",
     "value.items.some(a => value.items.some(b => a.price == 3 * b.price))",
@@ -86,6 +88,7 @@ Deno.test("an invalid filter is refused with the reason", async () => {
     "/a/": /needs a test/,
     "/a{999}b{999}/.test(key)": /too large/,
     'timestamp > Date.parse("soon")': /invalid time "soon"/,
+    'timestamp > "2026"': /invalid time "2026"/,
     "value.some(1)": /expects a function/,
     ["!".repeat(2_001)]: /expected at most 2000/,
   };
@@ -113,4 +116,10 @@ Deno.test("a filter knows the key that all its matches have", async () => {
   for (const [filter, key] of Object.entries(keys)) {
     assert.equal((await parseFilter(filter)).exactKey, key, filter);
   }
+});
+
+Deno.test("a search term finds characters that JSON has escaped", async () => {
+  const filter = await recordFilter({ value: "café", ignoreCase: true });
+  const values = ['"caf\\u00e9"', '"CAF\\u00C9"', '"caf\\u00e8"', null];
+  assert.deepEqual(values.map((one) => filter.matches(recordOf(null, one), 0)), [true, true, false, false]);
 });
