@@ -2,7 +2,7 @@
 
 import { alterConfigs, type ConfigResource, describeConfigs, ResourceType } from "../client/admin/configs.ts";
 import type { Cluster } from "../client/cluster.ts";
-import { mustSucceed } from "../client/errors.ts";
+import { BrokerError, mustSucceed } from "../client/errors.ts";
 import { ClusterRight, GroupRight, type Right, TopicRight } from "../security/acl/rights.ts";
 import { brokerId, changesOf, configChanges, configEntry, groupId, topicName } from "./fields.ts";
 import { operation, OperationError } from "./operation.ts";
@@ -15,7 +15,12 @@ export async function configsOf(
   options: { documentation?: boolean } = {},
 ) {
   await findBroker(cluster, resource);
-  return await describeConfigs(cluster, resource, options);
+  return await describeConfigs(cluster, resource, options).catch((error) => {
+    if (resource.name === "" && error instanceof BrokerError) {
+      mustSucceed(`configs of ${nameOf(resource)}`, { errorCode: error.code });
+    }
+    throw error;
+  });
 }
 
 /** Changes some configs of a resource. */

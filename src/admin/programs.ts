@@ -21,6 +21,7 @@ import {
   struct,
   withDefault,
 } from "./schema.ts";
+import { mustSeeTopic } from "./topics/partitions.ts";
 
 const LOGS = { topic: PROGRAM_LOGS_TOPIC, partition: 0 } as const;
 const FETCH_BYTES = 262_144;
@@ -84,6 +85,7 @@ export const listPrograms = operation({
   async run(cluster, _, caller) {
     caller.demand(TopicRight.READ, PROGRAMS_TOPIC);
     const programs = await deployed(cluster);
+    if (programs === null) await mustSeeTopic(cluster, PROGRAMS_TOPIC);
     const alive = new Set(cluster.brokers.keys());
     return {
       isEnabled: programs !== null,

@@ -198,3 +198,25 @@ Deno.test("a machine with several brokers applies the file when all serve; a ref
     /apply: topics.a.size: unknown key/,
   );
 });
+
+Deno.test("a user with few rights keeps the super users, and hears of own ACLs and a partial export", async () => {
+  Deno.writeTextFileSync(`${folder}/both.txt`, "admin:s3cret-a\nops:s3cret-b\n");
+  const acls = saved(
+    "acls:\n  - { user: ops, operations: [alter, describe, describe-configs], resources: cluster }",
+  );
+  await using broker = await startBroker({
+    configs: { ...AUTHORIZER, "super.users": "User:admin" },
+    args: ["--users", `${folder}/both.txt`, "--apply", acls],
+  });
+  const { run, done } = commandsFor(
+    bootstrapOf(broker.address),
+    "--user",
+    "ops",
+    "--password-file",
+    `${folder}/bob.txt`,
+  );
+  const pruned = await run("apply", saved("users:\n  ops:"), "--prune", "--yes");
+  assert.match(pruned.stderr, /cannot delete user "admin", a super user/);
+  assert.match(await done("apply", saved("acls: []"), "--prune", "--plan"), /warning: you may lose/);
+  assert.match((await run("export", "--only", "topics")).stderr, /only the topics that this user may see/);
+});

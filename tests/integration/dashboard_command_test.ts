@@ -112,7 +112,18 @@ Deno.test("with a login each user acts as themselves, whatever login the command
   });
   const alice = as(`alice:${password}`);
   assert.deepEqual(await namesOf(alice), ["mine"]);
-  for (const path of ["/topics/secret/records", "/acls", "/users"]) await alice.refused(403, "GET", path);
+  for (
+    const path of [
+      "/topics/secret/records",
+      "/acls",
+      "/users",
+      "/programs",
+      "/cluster/hanging-transactions",
+      "/subjects",
+    ]
+  ) await alice.refused(403, "GET", path);
+  await as("admin:a").done("GET", "/cluster/hanging-transactions");
+  assert.match((await alice.refused(403, "GET", "/cluster/configs")).detail, /configs of all brokers/);
   await alice.refused(403, "DELETE", "/topics/mine");
   await as("alice:wrong").refused(401, "GET", "/topics");
 

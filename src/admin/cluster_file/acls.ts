@@ -58,13 +58,19 @@ function stepsOf(
   action: Change["action"],
   acls: readonly Acl[],
   run: (acls: Acl[]) => Promise<unknown>,
+  ownPrincipals: readonly string[] = [],
 ): Step[] {
   return [...Map.groupBy(acls, (_, index) => Math.floor(index / PER_REQUEST)).values()].map((some) => ({
-    changes: some.map(ruleOf).map(({ user, permission, operation, resource, host }) => ({
+    changes: some.map(ruleOf).map(({ user, permission, operation, resource, host, principal }) => ({
       action,
       kind: "acl",
       name: user,
-      details: [`${permission} ${operation} on ${resource}${host === WILDCARD ? "" : ` from ${host}`}`],
+      details: [
+        `${permission} ${operation} on ${resource}${host === WILDCARD ? "" : ` from ${host}`}`,
+        ...permission === "allow" && ownPrincipals.includes(principal)
+          ? ["warning: you may lose this permission"]
+          : [],
+      ],
     })),
     run: () => run(some),
   }));
@@ -91,9 +97,10 @@ export const aclsSection: Section = {
       const existing = new Map((await section.requested(allAcls(cluster))).map((acl) => [aclKey(acl), acl]));
       const missing = [...wanted].flatMap(([key, acl]) => existing.has(key) ? [] : acl);
       const others = [...existing].flatMap(([key, acl]) => prune && !wanted.has(key) ? acl : []);
+      const own = [WILDCARD, cluster.options.login?.who?.user ?? []].flat().map((name) => `User:${name}`);
       return [
         ...stepsOf("create", missing, (acls) => client.addAcls(cluster, acls)),
-        ...stepsOf("delete", others, (acls) => client.removeAcls(cluster, acls)),
+        ...stepsOf("delete", others, (acls) => client.removeAcls(cluster, acls), own),
       ];
     };
   },

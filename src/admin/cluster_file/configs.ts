@@ -5,7 +5,6 @@ import {
   type ConfigChange,
   type ConfigEntry,
   type ConfigResource,
-  describeConfigs,
   ResourceType,
 } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -13,7 +12,7 @@ import { mustSucceed } from "../../client/errors.ts";
 import { misspelling, plainValue } from "../../config/sources/human_values.ts";
 import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
-import { setConfigs } from "../configs.ts";
+import { configsOf, setConfigs } from "../configs.ts";
 import type { Field } from "./field.ts";
 import { Secret, type Sources, type Variables } from "./secrets.ts";
 import { type PlanOptions, type Section, type Step, step } from "./section.ts";
@@ -37,7 +36,7 @@ const ALWAYS_SET = "min.insync.replicas";
 /** The configs that are set on a topic or a group, or for all brokers. */
 export async function ownConfigs(cluster: Cluster, resource: ConfigResource): Promise<ConfigEntry[]> {
   const source = SOURCES[resource.type];
-  return (await describeConfigs(cluster, resource)).filter((one) => one.source === source);
+  return (await configsOf(cluster, resource)).filter((one) => one.source === source);
 }
 
 /** Throws `BrokerError` when the brokers would refuse the changes. */

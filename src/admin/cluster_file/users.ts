@@ -1,6 +1,7 @@
 /** The section `users` of a cluster file: users who log in with a password (SCRAM). */
 
 import { listUsers, setPassword, type UserSummary } from "../../client/admin/access/users.ts";
+import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -9,7 +10,7 @@ import { DEFAULT_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
 import { createUser, deleteUser } from "../access/users.ts";
 import type { Field } from "./field.ts";
 import { Secret, type Sources } from "./secrets.ts";
-import { type PlanOptions, type Section, type Step, step } from "./section.ts";
+import { forEach, type PlanOptions, type Section, type Step, step } from "./section.ts";
 
 /** Checks passwords by logging in with them, which needs a listener with SCRAM. */
 export function passwordCheckByLogin({ options }: Cluster): PlanOptions["hasPassword"] {
@@ -75,6 +76,24 @@ async function planUser(
   )];
 }
 
+/** The principals in `super.users` of the brokers, as far as they show that config to this user. */
+async function superUsersOf(cluster: Cluster): Promise<string[]> {
+  await cluster.refresh([]);
+  try {
+    const configs = await forEach(
+      cluster.brokers.keys(),
+      (id) => describeConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }),
+    );
+    return configs.flat().flatMap(({ name, value }) =>
+      name === "super.users" && value ? value.split(";") : []
+    )
+      .map((one) => one.trim());
+  } catch (error) {
+    if (error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return [];
+    throw error;
+  }
+}
+
 export const usersSection: Section = {
   read(section, sources) {
     const entries = section.entries();
@@ -84,14 +103,24 @@ export const usersSection: Section = {
       const existing = new Map((await section.requested(listUsers(cluster))).map((one) => [one.name, one]));
       const steps: Step[] = [];
       for (const wanted of users) steps.push(...await planUser(wanted, existing.get(wanted.name), options));
-      for (const user of existing.keys()) {
-        if (!prune || entries.has(user)) continue;
+      const others = [...existing.keys()].filter((user) => prune && !entries.has(user));
+      const superUsers = others.length === 0 ? [] : await section.requested(superUsersOf(cluster));
+      const details = superUsers.length > 0
+        ? []
+        : ["warning: may be a super user or the login of the brokers"];
+      for (const user of others) {
         if (user === cluster.options.login?.who?.user) {
           throw section.impossible(
             `cannot delete user "${user}", who is logged in; add the user to the file`,
           );
         }
-        const change = { action: "delete", kind: "user", name: user, details: [] } as const;
+        if (superUsers.includes(`User:${user}`)) {
+          throw section.impossible(
+            `cannot delete user "${user}", a super user that the brokers may log in as; add the user to the file, ` +
+              'or use "sluice user delete"',
+          );
+        }
+        const change = { action: "delete", kind: "user", name: user, details } as const;
         steps.push(step(change, () => deleteUser.run(cluster, { user })));
       }
       return steps;

@@ -3,7 +3,7 @@
 import { describePartitions } from "../../client/admin/partitions.ts";
 import { isUnderReplicated } from "../../client/admin/topics.ts";
 import type { Cluster, PartitionMetadata, TopicMetadata } from "../../client/cluster.ts";
-import { BrokerError } from "../../client/errors.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { partitionIndex } from "../fields.ts";
@@ -119,4 +119,18 @@ export async function partitionsOf(
   }
   const indexes = only.length > 0 ? [...new Set(only)] : partitions.map(({ index }) => index);
   return indexes.map((partition) => ({ topic, partition }));
+}
+
+/** Whether the client may not describe a topic. Brokers refuse that also for a topic that does not exist. */
+export async function isHidden(cluster: Cluster, topic: string): Promise<boolean> {
+  const { topics } = await cluster.refresh([topic]);
+  return topics.some(({ name, errorCode }) =>
+    name === topic && errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED
+  );
+}
+
+/** Throws `BrokerError` for a hidden topic, where a result without it would be misleading. */
+export async function mustSeeTopic(cluster: Cluster, topic: string): Promise<void> {
+  if (!await isHidden(cluster, topic)) return;
+  mustSucceed(`topic "${topic}"`, { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED });
 }

@@ -3,6 +3,7 @@
 import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/cluster_file/cluster_file.ts";
 import type { Change, Step, Target } from "../../admin/cluster_file/section.ts";
 import { passwordCheckByLogin } from "../../admin/cluster_file/users.ts";
+import { isHidden } from "../../admin/topics/partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -97,6 +98,13 @@ async function runSteps(steps: readonly Step[], context: CliContext): Promise<vo
 
 export async function runExport(options: ExportOptions, context: CliContext): Promise<void> {
   const text = await withTarget(options, context, async (target) => {
+    const names = options.only.length > 0 ? options.only : SECTION_NAMES;
+    const filtered = names.filter((name) => name === "topics" || name === "schemas");
+    if (filtered.length > 0 && await isHidden(target.cluster, "_schemas")) {
+      target.note(
+        `the export may be incomplete: it has only the ${filtered.join(" and ")} that this user may see`,
+      );
+    }
     if (options.only.length > 0) return await exportCluster(target, options.only);
     const withSchemas = await hasNamedRegistry(options, context) || await hasOwnRegistry(target);
     return await exportCluster(target, SECTION_NAMES.filter((name) => withSchemas || name !== "schemas"));

@@ -14,7 +14,7 @@ import { contextFile, contextNames } from "../shared/connection/context_files.ts
 import { CommandError } from "../exit.ts";
 import { jaasOfUser } from "../shared/connection/login.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
-import { openRegistry } from "../shared/schemas/registry.ts";
+import { HiddenRegistry, openRegistry } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
@@ -94,6 +94,12 @@ function asProblem(error: unknown): never {
   if (error instanceof RegistryRefusal) throw new RegistryError(error.code, error.message);
   if (!(error instanceof CommandError)) throw error;
   if (error.exitCode === ExitCode.UNREACHABLE) throw new Problem(503, error.message);
+  if (error instanceof HiddenRegistry) {
+    throw new Problem(
+      403,
+      'this user may not look up the schema registry; "sluice dashboard --registry URL" names it',
+    );
+  }
   throw new Problem(404, `no schema registry is known; "sluice dashboard --registry URL" names one`);
 }
 

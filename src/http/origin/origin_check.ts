@@ -15,6 +15,8 @@ export interface OriginOptions {
   readonly names: () => readonly string[];
   /** Other origins whose pages have full access, such as `https://console.example`. */
   readonly origins: readonly string[];
+  /** The flag that adds a host name, for a server without the configs of a node. */
+  readonly hostFlag?: string;
 }
 
 const METHODS: readonly string[] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
@@ -74,10 +76,9 @@ export class OriginCheck {
 
   #checkHost(host: string): void {
     if (!isOurHost(host, this.#options.names())) {
-      throw new Problem(
-        421,
-        `host "${host}" is not allowed; add it to http.allowed.hosts`,
-      );
+      const { hostFlag } = this.#options;
+      const advice = hostFlag === undefined ? "add it to http.allowed.hosts" : `add it with ${hostFlag}`;
+      throw new Problem(421, `host "${host}" is not allowed; ${advice}`);
     }
     this.#lastHost = host;
   }

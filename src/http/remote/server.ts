@@ -60,7 +60,9 @@ export class RemoteServer {
     const app = () =>
       Promise.resolve({ fetch: (request, info) => this.#answer(request, info as HttpRequestInfo) } as App);
     const gate = gateOf({ probes: app, all: app }, { limits, logger, load, counters: new HttpCounters() });
-    this.handler = new OriginCheck({ names: () => hostNames, origins: [] }).before(gate);
+    this.handler = new OriginCheck({ names: () => hostNames, origins: [], hostFlag: "--allow-host" }).before(
+      gate,
+    );
   }
 
   close(): void {

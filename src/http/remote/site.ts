@@ -1,6 +1,7 @@
 /** The dashboard and REST of `sluice dashboard` for one cluster and one login. */
 
 import { Hono } from "hono";
+import { isHidden } from "../../admin/topics/partitions.ts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { isFields } from "../../core/text/exact_json.ts";
@@ -67,6 +68,14 @@ export class Site {
     );
     this.#registry = registry;
     const app = this.#app;
+    // The search skips hidden topics, so it would report no hanging transaction to a user without permissions.
+    app.use("/cluster/hanging-transactions/*", async (_, next) => {
+      // The route reports an unreachable cluster.
+      if (await isHidden(cluster, "__consumer_offsets").catch(() => false)) {
+        throw new Problem(403, "the search for hanging transactions needs READ on all topics");
+      }
+      await next();
+    });
     registerRest(app, context);
     registerDashboard(app, context, { demo: false });
     app.all("*", async ({ req: { raw } }) => {

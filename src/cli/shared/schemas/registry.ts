@@ -75,9 +75,13 @@ function ownLogin(config: ClientConfig): { readonly user: string; readonly passw
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
+/** The user may not read the config with the address of the registry. */
+export class HiddenRegistry extends CommandError {}
+
 /** Each Sluice node serves the registry on its HTTP port. */
 async function registryOfCluster(options: ConnectionOptions, context: CliContext): Promise<string> {
-  let reason = [
+  const advice = 'Set its address with "--registry URL" or SLUICE_REGISTRY.';
+  const reason = [
     "the cluster's schema registry is not reachable: no node serves HTTP to other machines",
     `Enable it with "sluice broker --http HOST:PORT". On a node's own machine, use --registry ` +
     "http://127.0.0.1:8080.",
@@ -95,9 +99,12 @@ async function registryOfCluster(options: ConnectionOptions, context: CliContext
   } catch (error) {
     const isRefused = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     if (!isRefused) throw error;
-    reason = ["this user is not authorized to look up the address of the schema registry"];
+    throw new HiddenRegistry([
+      "this user is not authorized to look up the address of the schema registry",
+      advice,
+    ]);
   }
-  throw new CommandError([...reason, 'Set its address with "--registry URL" or SLUICE_REGISTRY.']);
+  throw new CommandError([...reason, advice]);
 }
 
 async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<string | null> {

@@ -171,7 +171,9 @@ async function findWriter(choice: SchemaChoice, part: RecordPart, to: Destinatio
   } catch (error) {
     if (error instanceof SchemaError) throw new Problem(422, `${part}Schema: ${error.message}`);
     if (!(error instanceof RegistryError)) throw error;
-    const status = error.code >= 50_000 ? 503 : Math.floor(error.code / 100) === 409 ? 409 : 422;
+    const status = error.code >= 50_000
+      ? 503
+      : ([403, 409] as const).find((one) => String(error.code).startsWith(String(one))) ?? 422;
     throw new Problem(status, `${part}Schema: ${error.message}`);
   }
 }
