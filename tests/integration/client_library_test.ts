@@ -51,7 +51,7 @@ Deno.test("client: a member of KIP-848 that stops polling loses its partitions, 
 Deno.test("client: a delayed record reaches a worker when it is due", async () => {
   await using kafka = await clientAt(target());
   const dueMs = Date.now() + 1_500;
-  await kafka.send("later", [{ value: "late", delay: "1500ms" }, { value: "now" }]);
+  await kafka.send("later", [{ value: "late", delay: "1500ms" }, { value: "now", delay: 0.5 }]);
   const times = new Map<unknown, number>();
   kafka.work("later", {}, ({ value }) => times.set(value, Date.now()));
   await until(() => times.size === 2, "both jobs");

@@ -149,7 +149,10 @@ export class RecordSender {
       partition,
       timestamp,
     };
-    return delay === undefined ? encoded : dueAt(encoded, this.#clock.wallMs() + msOf(delay, "send: delay"));
+    if (delay === undefined) return encoded;
+    // A delay with jitter is not a whole number.
+    const delayMs = msOf(typeof delay === "number" ? Math.ceil(delay) : delay, "send: delay");
+    return dueAt(encoded, this.#clock.wallMs() + delayMs);
   }
 }
 
