@@ -39,8 +39,8 @@ export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Pl
 const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => `${topic}-${index}`;
 
 /**
- * The moves that empty a broker, without the partitions in `givenUp`. `obstacle` says why some replicas cannot move;
- * with `fewerReplicas`, only the last replica of a partition can be such an obstacle.
+ * Plans the moves that empty a broker, skipping the partitions in `givenUp`. `obstacle` says why some replicas cannot
+ * move. With `fewerReplicas`, only the last replica of a partition can be an obstacle.
  */
 export function drainPlan(
   facts: BalanceFacts,

@@ -82,7 +82,7 @@ export const configChanges = mapOf(nullable(configValue), {
   maxProperties: MAX_CONFIGS,
 });
 
-/** {@link configChanges} as the client takes them. */
+/** Converts {@link configChanges} to the format that the client expects. */
 export function changesOf(configs: Infer<typeof configChanges>): ConfigChange[] {
   return Object.entries(configs).map(([name, value]) => ({
     name,

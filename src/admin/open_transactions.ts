@@ -25,9 +25,12 @@ export interface OpenTransaction {
   /** Null for a hanging transaction, which no coordinator knows. */
   readonly transactionalId: string | null;
   readonly producerId: number;
-  /** In Unix milliseconds; for a hanging transaction, the time of its producer's last write. */
+  /**
+   * The start of the transaction in Unix milliseconds. For a hanging transaction, this is the time of its producer's
+   * last write.
+   */
   readonly startMs: number;
-  /** The time after which its coordinator aborts it; -1 for never. */
+  /** The timeout after which the coordinator aborts the transaction; -1 for never. */
   readonly timeoutMs: number;
   readonly holds: readonly BlockedPartition[];
 }
@@ -69,9 +72,13 @@ export async function openTransactions(
   return found.sort((a, b) => a.startMs - b.startMs);
 }
 
-/** The partitions whose last stable offset is below the high watermark, with the producer of that transaction. */
+/**
+ * Finds the partitions whose last stable offset is below the high watermark, each with the producer of the blocking
+ * transaction.
+ */
 async function blockedPartitions(cluster: Cluster, places: readonly TopicPartition[]) {
-  // New records advance both offsets. Reading them in this order ensures that no partition looks blocked by mistake.
+  // Reads the end offsets before the last stable offsets. New records advance both, so in the opposite order a
+  // partition could look blocked by mistake.
   const ends = await reachableOffsets(cluster, places, LATEST);
   const stable = await reachableOffsets(cluster, places, LATEST, "read_committed");
   const held = places.filter((one) => (stable.get(keyOf(one)) ?? Infinity) < (ends.get(keyOf(one)) ?? 0))

@@ -14,9 +14,14 @@ import {
   type ShapeOf,
 } from "./schema.ts";
 
-/** The user for whom an operation runs, where the client has more rights than that user, as in a node. */
+/**
+ * The user on whose behalf an operation runs. Needed when the client has more rights than this user, as it does inside
+ * a node.
+ */
 export interface Caller {
-  /** Whether the caller has a right, by default on the cluster. For filtering lists: nothing is logged. */
+  /**
+   * Whether the caller has a right, by default on the cluster. Logs nothing, because it is meant for filtering lists.
+   */
   has(right: Right, name?: string): boolean;
   /** Throws when the caller lacks a right, by default on the cluster. */
   demand(right: Right, name?: string): void;
@@ -24,7 +29,7 @@ export interface Caller {
   noteChange(): void;
 }
 
-/** The caller to use when the brokers check the rights, or when there are no ACLs. */
+/** A caller with all rights. Used when the brokers check the rights, or when there are no ACLs. */
 export const anybody: Caller = { has: () => true, demand: () => {}, noteChange: () => {} };
 
 /** A failure that the operation detected itself; failures from brokers are `BrokerError`s. */
@@ -42,15 +47,18 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   /** Unique; the `operationId` of OpenAPI. */
   readonly name: string;
   /**
-   * Method and path in REST. Input fields in braces come from the path; the others from the query for GET and DELETE,
-   * otherwise from the JSON body.
+   * The REST method and path. Input fields in braces come from the path. The other fields come from the query for GET
+   * and DELETE, and from the JSON body for other methods.
    */
   readonly route: `${"GET" | "POST" | "PATCH" | "DELETE"} /${string}`;
   /** Its section in OpenAPI. */
   readonly tag: string;
   readonly summary: string;
   readonly description?: string;
-  /** The rights on the input's `topic`, `group` or `transactionalId`; without that field, on all topics or the cluster. */
+  /**
+   * The rights required on the input's `topic`, `group` or `transactionalId`. If the input lacks that field, they are
+   * required on all topics or on the cluster.
+   */
   readonly needs: readonly Right[];
   readonly input: Fields;
   /** Other names of input fields. */

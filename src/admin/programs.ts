@@ -48,7 +48,10 @@ const programState = struct({
   })),
 });
 
-/** A program fails when it fails on any broker, and runs when any broker runs it. `alive` has the ids of the brokers. */
+/**
+ * A program counts as failed if it fails on any broker, and as running if any broker runs it. `alive` has the ids of
+ * the live brokers.
+ */
 export function stateOfProgram(program: Program, alive: ReadonlySet<number>): Infer<typeof programState> {
   const brokers = [...program.instances].filter(([id]) => alive.has(id)).sort(([a], [b]) => a - b)
     .map(([id, { version: _, ...status }]) => ({ id, ...status }));
@@ -64,7 +67,10 @@ export function stateOfProgram(program: Program, alive: ReadonlySet<number>): In
   };
 }
 
-/** The deployed programs; null when the cluster runs none, or the client may not see their topic. */
+/**
+ * Returns the deployed programs. Returns null if the cluster runs no programs, or if the client may not see the
+ * programs topic.
+ */
 async function deployed(cluster: Cluster): Promise<Program[] | null> {
   await cluster.refresh([PROGRAMS_TOPIC]);
   return cluster.known(PROGRAMS_TOPIC) === undefined ? null : (await new ProgramsReader(cluster).read()).all;

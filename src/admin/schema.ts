@@ -64,7 +64,10 @@ function fault(value: unknown, wanted: string): InvalidValue {
   );
 }
 
-/** A schema of single values: `accept` gives the value, or undefined when it is not `wanted`. */
+/**
+ * Creates a schema for a scalar. `accept` returns the value, or undefined if it is invalid. `wanted` describes the
+ * valid values.
+ */
 function scalar<T>(
   json: JsonSchema,
   wanted: string,
@@ -107,7 +110,7 @@ export function string(options: {
   });
 }
 
-/** Text that `parse` converts; it throws `UsageError` for invalid text. */
+/** A schema for text that is converted by `parse`. `parse` throws `UsageError` for invalid text. */
 export function parsed<T>(parse: (text: string) => T, options: Parameters<typeof string>[0]): Schema<T> {
   const text = string(options);
   const read = (value: unknown) => {
@@ -221,7 +224,7 @@ export function list<T>(
       }
       return value.map((one, index) => readAt(index, element, one));
     },
-    // A query repeats the parameter for further elements.
+    // In a query, each occurrence of the parameter holds one element.
     ...element.parse && { parse: (text: string) => [element.parse!(text)] },
   };
 }
@@ -370,7 +373,7 @@ export function isOptional(schema: Schema<unknown>): boolean {
   return (schema as Partial<OptionalSchema<unknown>>).isOptional === true;
 }
 
-/** The first schema that accepts the value; `wanted` describes all of them. */
+/** A union: uses the first schema that accepts the value. `wanted` describes the values of all the schemas. */
 export function either<const S extends readonly Schema<unknown>[]>(
   wanted: string,
   schemas: S,
@@ -391,7 +394,7 @@ export function either<const S extends readonly Schema<unknown>[]>(
   };
 }
 
-/** The key under which a reference keeps its schema, invisible in JSON. */
+/** The key under which a reference stores its schema. It is a symbol, so it does not appear in JSON. */
 export const COMPONENT: unique symbol = Symbol("component");
 
 /** A named schema, which the document contains once and refers to elsewhere. */

@@ -100,7 +100,7 @@ export const abortTransaction = operation({
   needs: [TransactionRight.WRITE],
   input: { transactionalId },
   async run(cluster, { transactionalId }) {
-    // An abort takes over the transactional id, and would create the id if it did not exist.
+    // Checks first that the transactional id exists. An abort takes over the id, and would create a missing id.
     await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
   },
 });

@@ -22,8 +22,8 @@ export interface TopicToCreate {
 }
 
 /**
- * The replication factor for a coordinator's topic. With fewer brokers than configured the topic could otherwise
- * never be created, and clients would hang.
+ * The replication factor for a coordinator's topic, limited by the number of brokers. Without this limit, a cluster
+ * with too few brokers could never create the topic, and clients would hang.
  */
 export function possibleReplicas(configured: number, { image }: MetadataCache, config: BrokerConfig): number {
   const alive = [...image.brokers.values()].filter(({ id }) => isAlive(image, id));
@@ -49,7 +49,7 @@ interface Refused {
  * the client requests those that it needs again.
  */
 export const MAX_TOPICS_PER_REQUEST = 1_000;
-/** The most topics, and partitions, in one request to the controller. */
+/** The maximum numbers of topics and of partitions in one request to the controller. */
 const TOPICS_PER_PART = 64;
 const PARTITIONS_PER_PART = 1_000;
 /** The timeout for the controller. */
@@ -61,7 +61,10 @@ const VISIBLE_TIMEOUT_MS = 5_000;
  * client retries when it gets LEADER_NOT_AVAILABLE.
  */
 const ANSWER_TIMEOUT_MS = 500;
-/** How long a deleted topic is remembered for clients that check whether it is gone, in milliseconds. */
+/**
+ * How long a deleted topic is remembered, in milliseconds. During this time, clients may be checking that the topic is
+ * gone.
+ */
 const DELETION_REMEMBERED_MS = 5_000;
 
 interface AutoTopicsParts
@@ -171,7 +174,10 @@ export class AutoTopics {
     this.#parts.logger.warn("could not create topics", { topics: refusals.length, first: topic, reason });
   }
 
-  /** Resolves with the rejected topics; the others are settled once they have leaders. */
+  /**
+   * Creates one part, and resolves with the rejected topics. The other creations are settled once their topics have
+   * leaders.
+   */
   async #createPart(creations: readonly Creation[], ask: AskController): Promise<Refused[]> {
     let response: Awaited<ReturnType<AskController>>;
     try {
@@ -191,7 +197,8 @@ export class AutoTopics {
       const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
       if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return true;
       refusals.push({ topic: name, reason: result?.errorMessage ?? errorCode });
-      // Kafka hides placement errors here, so that clients try again until there are enough brokers.
+      // Like Kafka, reports placement errors as LEADER_NOT_AVAILABLE, so that clients retry until there are enough
+      // brokers.
       settle(errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION ? errorCode : ErrorCode.LEADER_NOT_AVAILABLE);
       return false;
     });

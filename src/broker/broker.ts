@@ -72,7 +72,7 @@ export interface BrokerOptions {
   readonly softwareVersion: string;
   readonly features: readonly SupportedFeature[];
   readonly advertised: BrokerContext["advertised"];
-  /** Validates changes of this broker's own configs, for checks that need this machine; null when they are valid. */
+  /** Runs the checks of this broker's config changes that need this machine. Returns null if the changes are valid. */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
   readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
@@ -95,8 +95,8 @@ export interface BrokerPresence {
   readonly rack: string | null;
   readonly logDirs: readonly Uuid[];
   /**
-   * Whether the broker may register although its id was removed from the cluster: the broker is new, or was instructed
-   * to join.
+   * Whether the broker may register even if its id was removed from the cluster. True if the broker is new, or was
+   * instructed to join.
    */
   readonly joins?: boolean;
 }
@@ -108,7 +108,10 @@ const CONNECT_TIMEOUT_MS = 3_000;
  * exponential back-off, so a single long attempt could miss a recovered network for most of the session.
  */
 const CONNECTS_PER_SESSION = 3;
-/** How long a started broker waits until its own metadata show it as unfenced; it may be fenced again before that. */
+/**
+ * How long a started broker waits for its own metadata to show it as unfenced. The wait is limited because the broker
+ * may be fenced again in the meantime.
+ */
 const UNFENCED_TIMEOUT_MS = 1_000;
 
 export class Broker {
@@ -119,8 +122,8 @@ export class Broker {
   readonly #replication: Replication;
   readonly #parts = new Parts();
   /**
-   * Heartbeats have their own connection. A late heartbeat closes the connection, and other requests on it would be
-   * retried although the controller may have executed them.
+   * Heartbeats have their own connection, because a heartbeat timeout closes the connection. Other requests on it would
+   * then be retried, although the controller may have executed them.
    */
   readonly #heartbeats: ControllerChannel;
   #lifecycle: BrokerLifecycle | undefined;
@@ -214,7 +217,7 @@ export class Broker {
       shares.coordinator.shards,
       shares.coordinator,
       autoTopics,
-      // The parts above apply an image before requests see it.
+      // The order matters: the parts above must apply an image before it is published to requests.
       { onMetadata: (_, image) => metadata.publish(image), stop: () => metadata.close() },
       shares,
       {
@@ -241,10 +244,10 @@ export class Broker {
         stop: () => this.#damaged.wake(),
       },
       tiering ?? {},
-      // A log that is opened late may have been in the middle of a move to another directory.
+      // Starts the log moves again, because a log that is opened late may have an unfinished move to another directory.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
-        // Other brokers may be able to take over new partitions from a full disk.
+        // If a disk is full, other brokers may be able to take over its new partitions.
         onMetadata: ({ topics }) =>
           topics.size > 0 && this.#directories().full.length > 0 && this.#lifecycle?.tell(),
         stop: () => diskGuard.stop(),
@@ -385,7 +388,7 @@ export class Broker {
     return this.#context.groups;
   }
 
-  /** The state kept for waiting or returning clients, with its limits. */
+  /** The state that the broker keeps for waiting or returning clients, and the limits on that state. */
   get held() {
     const { fetchSessions, replicas, config } = this.#context;
     return {
@@ -477,7 +480,7 @@ export class Broker {
     await this.#lifecycle.start();
     // The controller unfences the broker first; wait until the local metadata shows it too, because clients read that.
     await metadata.waitFor((image) => isAlive(image, nodeId), UNFENCED_TIMEOUT_MS);
-    // Wait for all metadata to be applied, so that a log that is not open yet does not count as stray.
+    // Waits until all metadata is applied. Otherwise a log that is not open yet would count as stray.
     while (metadata.isBehind) await metadata.whenCaughtUp();
     this.#context.replicas.setStraysAside();
     await this.#untilReadable();
@@ -485,8 +488,9 @@ export class Broker {
   }
 
   /**
-   * Flushes the records that a killed process left unflushed in logs with `flush.messages=1`. Such logs expose only
-   * flushed records, so clients would otherwise see the log end before offsets that they have already read.
+   * Flushes the logs with `flush.messages=1`, in which a killed process may have left unflushed records. Such logs
+   * expose only flushed records. Without this flush, clients would see a log end below offsets that they have already
+   * read.
    */
   async #untilReadable(): Promise<void> {
     const flushed = [...this.#context.replicas.partitions()]

@@ -6,7 +6,10 @@ import type { Address } from "../platform/network/network.ts";
 import type { RequestContext } from "../server/handlers.ts";
 import type { BrokerContext } from "./context.ts";
 
-/** Where the other brokers reach a broker: on `inter.broker.listener.name`, by default on its first listener. */
+/**
+ * The address at which other brokers reach a broker: its listener `inter.broker.listener.name`, or by default its first
+ * listener.
+ */
 export function peerAddress(
   { metadata, config }: Pick<BrokerContext, "metadata" | "config">,
   id: NodeId,
@@ -27,8 +30,8 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Whether another broker on this machine should be advertised with the host that the client used to reach this broker.
- * This applies when no advertised name is configured, because clients may not know the machine's own name.
+ * Whether another broker on this machine is advertised with the host that the client used to reach this broker. This
+ * applies only if no advertised name is configured. Clients may be unable to resolve the machine's own name.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

@@ -53,10 +53,10 @@ export interface BrokerContext {
   /** True while the controller session is certainly valid, so this broker still leads its partitions. */
   readonly isInTouch: () => boolean;
   /**
-   * The advertised address of each listener, where one is configured. On the others, clients get the address that they
-   * connected to, so that containers and forwarded ports work without configuration.
+   * The configured advertised address of each listener. On a listener without one, clients get the address that they
+   * connected to. So containers and forwarded ports work without configuration.
    */
   readonly advertised: ReadonlyMap<string, Address>;
-  /** Validates changes of this broker's own configs, for checks that need this machine; null when they are valid. */
+  /** Runs the checks of this broker's config changes that need this machine. Returns null if the changes are valid. */
   readonly checkConfigs: (settings: ReadonlyMap<string, string>) => Promise<string | null>;
 }

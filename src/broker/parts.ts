@@ -33,7 +33,10 @@ export class Parts implements Required<Part> {
     for (const part of this.list.toReversed()) part.stop?.();
   }
 
-  /** An event of a replica. Some events imply others: a partition that is opened late also takes its role late. */
+  /**
+   * Creates the dispatcher of a replica event. Some events imply others: a partition that is opened late also takes its
+   * role late.
+   */
   #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
     return (partition) => {
       for (const name of names) for (const part of this.list) part[name]?.(partition);

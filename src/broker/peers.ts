@@ -47,8 +47,8 @@ export class Peers {
   }
 
   /**
-   * Drops the connections to brokers whose address or process has changed. Requests on them would get no response, and
-   * a machine that lost power does not close its connections.
+   * Drops the connections to brokers whose address or process has changed. Requests on these connections would get no
+   * response. The connections may still look open, because a machine that lost power does not close them.
    */
   onBrokers(ids: Iterable<NodeId>): void {
     const { address: addressOf, epoch: epochOf } = this.#parts;

@@ -14,7 +14,7 @@ export interface Leaf extends NodeOfTree {
   load(): Promise<Command>;
 }
 
-/** A word that only has commands below it, such as `topic`. */
+/** A group of subcommands that is not a command itself, such as `topic`. */
 export interface Group extends NodeOfTree {
   readonly commands: readonly (Leaf | Group)[];
   /** The pages of the manual, which only the program itself has. */
@@ -23,7 +23,7 @@ export interface Group extends NodeOfTree {
 
 /** The command or group that the words of a command line select. */
 export interface Route {
-  /** The words that named it, `sluice` first. */
+  /** The words of the command line that selected the target, starting with `sluice`. */
   readonly path: readonly string[];
   readonly target: Leaf | Group;
   /** The remaining words, for the command itself. */

@@ -1,4 +1,4 @@
-/** Asks before a command deletes things that the user has not named one by one. */
+/** Prompts for confirmation before a command deletes things that the user has not named individually. */
 
 import { UsageError } from "../core/errors.ts";
 import { type CliContext, say } from "./context.ts";

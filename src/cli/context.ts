@@ -35,7 +35,7 @@ export function say({ process: { stderr } }: CliContext, text: string): Promise<
   return stderr.write(encodeUtf8(printable(text, stderr)));
 }
 
-/** Prints a message as a single line, whatever names it contains. */
+/** Prints a message as a single line, even if names in it contain line breaks. */
 export function sayLine(context: CliContext, text: string): Promise<void> {
   return say(context, `${visible(text)}\n`);
 }
@@ -46,8 +46,8 @@ export async function tell(context: CliContext, ...lines: readonly string[]): Pr
 }
 
 /**
- * Prints errors, each in a line that begins with the command, which users and scripts search for. Resolves with the exit
- * code.
+ * Prints each error on a line that begins with the command name, because users and scripts search for that name.
+ * Resolves with the exit code.
  */
 export async function complain(context: CliContext, ...errors: readonly string[]): Promise<number> {
   for (const error of errors) await sayLine(context, `${context.command}: ${error}`);

@@ -22,13 +22,13 @@ export class CommandError extends Error {
 
 /** Prints the error of a command and returns the exit code. */
 export async function exitCodeOf(error: unknown, context: CliContext): Promise<number> {
-  // The reader has gone, as in `sluice consume orders | head`: that is no failure.
+  // A closed pipe, as in `sluice consume orders | head`, is not a failure.
   if (error instanceof BrokenPipeError) return ExitCode.DONE;
   const { text, code } = described(error, context.command);
   try {
     await say(context, `${text}\n`);
   } catch {
-    // There is no output left for a message.
+    // The error cannot be reported, because standard error is closed.
   }
   return code;
 }
@@ -39,12 +39,12 @@ function described(error: unknown, name: string): { readonly text: string; reado
   if (error instanceof UsageError) {
     return { text: `${lines}\nTry "${name} --help".`, code: ExitCode.WRONG_USAGE };
   }
-  // Other errors may contain messages from a broker.
+  // Escapes control characters, because other errors may contain messages from a broker.
   const line = visible(lines);
   if (error instanceof DiskError || error instanceof NetworkError || error instanceof DecodeError) {
     return { text: line, code: ExitCode.FAILED };
   }
-  // Errors of other layers are recognized by name, so that not every command loads them.
+  // Errors of other layers are recognized by name, so that a command need not load those layers.
   if (error instanceof Error && error.name === "UnreachableError") {
     return { text: line, code: ExitCode.UNREACHABLE };
   }

@@ -21,7 +21,7 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
   const fields: Shape = operation.input;
   const inPath = pathFields(operation);
   const { summary, description = "", output } = operation;
-  // The prefix keeps a field such as `user` apart from the connection's option of that name.
+  // The prefix prevents a clash between a field such as `user` and the connection option of the same name.
   const parsers = Object.entries(fields).map((
     [name, schema],
   ) => [`input.${name}`, parserOf(name, schema, inPath.includes(name))]);
@@ -45,7 +45,7 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
 /** `dryRun` is `dry-run`. */
 const dashed = (name: string) => name.replaceAll(/[A-Z]/g, "-$&").toLowerCase();
 
-/** `--user` is the login of every command, so the user that an operation is about is `--for`, as in `acl list`. */
+/** The field `user` becomes `--for`, as in `acl list`, because `--user` is the login flag of every command. */
 const flagOf = (name: string) => `--${name === "user" ? "for" : dashed(name)}` as const;
 
 function parserOf(name: string, schema: Schema<unknown>, isArgument: boolean): Parser {

@@ -1,6 +1,6 @@
 /** Translates words that people know from Kafka's tools, kcat and rpk into the form that our commands accept. */
 
-/** Options under another name, with one value. */
+/** Options that take one value and only have another name here. */
 const RENAMED: Readonly<Record<string, string>> = {
   "--bootstrap-server": "--bootstrap",
   "--bootstrap-servers": "--bootstrap",
@@ -48,15 +48,15 @@ export function commandLike(word: string): string | null {
 const BARE = new Set(["--topic", "--topics", "-t"]);
 
 /**
- * Translates a command line of another tool; null when it contains none of its options. Only for command lines that
- * could not be parsed, because an option may have a meaning here.
+ * Translates a command line of another tool. Returns null if it contains no option of such a tool. Use this only after
+ * parsing has failed, because the same option may also have a meaning in Sluice.
  */
 export function translated(words: readonly string[]): string[] | null {
   const found: string[] = [];
   const lineForm = new Map<string, string>();
   let isChanged = false;
   const rest = words.flatMap((word) => {
-    // As in `-o-10` and `-ojson`.
+    // Splits a value that is attached to `-o`, as in `-o-10` and `-ojson`.
     if (/^-o./.test(word)) {
       isChanged = true;
       return ["-o", word.slice(2)];
@@ -64,7 +64,7 @@ export function translated(words: readonly string[]): string[] | null {
     const at = word.startsWith("--") ? word.indexOf("=") : -1;
     return at < 0 ? [word] : [word.slice(0, at), word.slice(at + 1)];
   });
-  // kafka-server-start takes its file first and without an option.
+  // kafka-server-start takes its config file as the first argument, without an option name.
   if (rest[0]?.endsWith(".properties")) {
     found.push("--config", rest.shift()!);
     isChanged = true;

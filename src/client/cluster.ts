@@ -102,8 +102,8 @@ export class Cluster {
   }
 
   /**
-   * Fetches the metadata of `topics` (null for all). Throws {@link UnreachableError} when no broker answers in time.
-   * Topics with an error are only in the response.
+   * Fetches the metadata of `topics` (null for all). Throws {@link UnreachableError} if no broker responds in time.
+   * Topics with an error appear in the response, but are not cached.
    */
   async refresh(
     topics: readonly string[] | null,
@@ -118,8 +118,8 @@ export class Cluster {
   }
 
   /**
-   * A topic and its partitions. Waits while they are being created; some may stay without a leader. Throws {@link
-   * BrokerError} when the topic is not available within `timeoutMs`.
+   * Returns a topic and its partitions. Waits while they are being created, but some partitions may still have no
+   * leader. Throws {@link BrokerError} if the topic is not available within `timeoutMs`.
    */
   async topic(
     name: string,
@@ -148,8 +148,8 @@ export class Cluster {
   }
 
   /**
-   * Switches to another broker for requests that any broker can handle. The metadata of the last broker was stale, and
-   * will stay stale if that broker has lost the controller.
+   * Switches to another broker for requests that any broker can handle. Used when the previous broker returned stale
+   * metadata, which stays stale if that broker has lost the controller.
    */
   askAnother(): void {
     this.#turn++;
@@ -185,7 +185,7 @@ export class Cluster {
     return this.#sendToFirst(() => this.#candidates(), api, request);
   }
 
-  /** Sends a request to the controller, or, when it is unknown, to any broker, which forwards it. */
+  /** Sends a request to the controller. If the controller is unknown, sends it to any broker, which forwards it. */
   sendToController<A extends Api>(
     api: A,
     request: Encodable<A["request"]>,
@@ -206,7 +206,7 @@ export class Cluster {
     const retries = new Retries(this.options, { timeoutMs: connectTimeoutMs });
     while (true) {
       let reason = "no broker is known";
-      // A broker that refused the TLS handshake refuses the next one, too.
+      // A rejected TLS handshake is final, because the broker would reject the next handshake too.
       let isFinal: boolean | null = null;
       const onFailure = (address: Address, error: unknown) => {
         if (!isConnectionError(error)) throw error;
@@ -229,7 +229,7 @@ export class Cluster {
     }
   }
 
-  /** Finds the cluster through a broker that an earlier client knew; false when there is none. */
+  /** Finds the cluster through a broker that an earlier client knew. Returns false if there is no such broker. */
   async #recall(): Promise<boolean> {
     const { met, timers, logger } = this.options;
     if (!met) return false;

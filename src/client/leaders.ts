@@ -26,7 +26,7 @@ export interface LeaderAnswer<Result> {
 export interface LeaderCall<Place extends TopicPartition, Result> {
   /** The name of the action, for errors: "list offsets". */
   readonly action: string;
-  /** Sends one broker the request for its partitions; the results are in their order. */
+  /** Sends one broker the request for its partitions. The results are in the order of `places`. */
   ask(brokerId: number, places: readonly Place[]): Promise<readonly (LeaderAnswer<Result> | undefined)[]>;
   /** How long to try, in milliseconds. */
   readonly timeoutMs?: number;
@@ -38,8 +38,8 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
 const MAX_BACKOFF_MS = 500;
 
 /**
- * The results for all places, in their order. Throws `BrokerError` when a leader returns a permanent error, or keeps
- * returning errors until the timeout, and `UnreachableError` when a leader does not respond before the timeout.
+ * Returns the results for all places, in their order. Throws `BrokerError` if a leader returns a permanent error, or
+ * keeps returning errors until the timeout. Throws `UnreachableError` if a leader does not respond before the timeout.
  */
 export async function askLeaders<Place extends TopicPartition, Result>(
   cluster: Cluster,
@@ -57,7 +57,7 @@ export async function askLeaders<Place extends TopicPartition, Result>(
     const isOutage = problem instanceof UnreachableError;
     const isOver = !await retries.next(isOutage ? Math.min(connectTimeoutMs, timeoutMs) : timeoutMs);
     cluster.askAnother();
-    // The next call must not ask a leader that is gone, either.
+    // Drops the cached metadata even after the last attempt, so that the next call does not use a leader that is gone.
     for (const { topic } of open) cluster.forget(topic);
     if (isOver) throw problem;
   }
@@ -134,7 +134,7 @@ export function partitionsByTopic(places: readonly TopicPartition[]) {
     .map(({ name: topic, partitions }) => ({ topic, partitions }));
 }
 
-/** Finds the result for a partition in a response, however many are in it. */
+/** Returns a function that finds a partition's result in a response, efficiently even for many partitions. */
 export function partitionFinder<Answer extends { readonly partitionIndex: number }>(
   topics: readonly { readonly name: string; readonly partitions: readonly Answer[] }[],
 ): (place: TopicPartition) => Answer | undefined {

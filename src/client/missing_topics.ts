@@ -5,7 +5,7 @@
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { MetadataResponse } from "../protocol/messages/03_metadata.ts";
 
-/** A topic counts as deleted after so many metadata responses in a row without it. */
+/** A topic counts as deleted when it is missing from this many consecutive metadata responses. */
 const MISSING_LIMIT = 5;
 
 export class MissingTopics {

@@ -35,7 +35,7 @@ export interface OffsetQuery {
   readonly timeoutMs?: number;
 }
 
-/** The first offset at a time or later in each partition; -1 where there is none. Throws as `askLeaders` does. */
+/** Finds the first offset at or after a time in each partition; -1 if there is none. Throws as `askLeaders` does. */
 export function findOffsets(
   cluster: Cluster,
   places: readonly TopicPartition[],
@@ -66,8 +66,8 @@ function offsetCall(
 }
 
 /**
- * The offsets of the partitions whose leader answers, by {@link keyOf}: the available part of a broken cluster is still
- * useful. The client must have the metadata of their topics.
+ * The offsets of the partitions whose leader responds, by {@link keyOf}. Other partitions are omitted, because a
+ * partial result from a broken cluster is still useful. The client must already have the metadata of the topics.
  */
 export async function reachableOffsets(
   cluster: Cluster,

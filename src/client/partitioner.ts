@@ -1,6 +1,6 @@
 /**
- * Chooses the partition of a record. A key always has the same partition, the one that Kafka's Java client chooses.
- * Records without a key stay with one partition for about a batch and then move on (KIP-480, KIP-794).
+ * Chooses the partition of a record. A key always maps to the same partition as in Kafka's Java client. Records without
+ * a key go to one partition for about one batch, and then to another (KIP-480, KIP-794).
  */
 
 import type { Random } from "../platform/platform.ts";

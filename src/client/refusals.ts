@@ -35,7 +35,7 @@ const meanings: Readonly<Partial<Record<number, string>>> = {
   [ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC]: "the group is subscribed to the topic",
 };
 
-/** Explains the error `code`; undefined when its name must be enough. */
+/** Explains the error `code`; undefined if there is no explanation beyond its name. */
 export function meaningOf(code: number): string | undefined {
   return meanings[code];
 }

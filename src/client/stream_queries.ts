@@ -26,8 +26,8 @@ export interface StoreQuery {
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   /**
-   * Selects only windows that start, or sessions that end, in this period. For a history, `untilMs` is the point in
-   * time to query.
+   * Selects only windows that start, or sessions that end, in this period. In a history query, `untilMs` is the point
+   * in time to query.
    */
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
@@ -69,7 +69,7 @@ export class QueryError extends Error {
   }
 }
 
-/** The topic of an application's queries, read from its end. Its long polls need their own client. */
+/** The query topic of an application, read from its end. It needs its own client, because it uses long polls. */
 export class QueryChannel {
   readonly #cluster: Cluster;
   readonly #topic: string;
@@ -120,15 +120,15 @@ function* messagesIn(fetched: FetchedRecords, prefix: string): Generator<[string
     try {
       message = JSON.parse(textOf(value) ?? "");
     } catch {
-      // Any client with write access may send such a record, and nobody waits for a response to it.
+      // Ignores an invalid record. Any client with write access may send one, and nobody waits for a response to it.
     }
     if (typeof message === "object" && message !== null) yield [name, message];
   }
 }
 
 /**
- * Asks the instances of an application for committed rows. Throws {@link QueryError}, also when a task that may have rows
- * has not responded within `timeoutMs`: a result is never partial.
+ * Queries the instances of an application for committed rows. Throws {@link QueryError}. A result is never partial, so
+ * the call also throws if a task that may have rows does not respond within `timeoutMs`.
  */
 export async function queryStore(
   cluster: Cluster,

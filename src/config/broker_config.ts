@@ -1,7 +1,7 @@
 /**
- * The configs of a broker or controller: static ones from its start, dynamic ones for the whole cluster and for this
- * broker (KIP-226), and the defaults. After each change all values are resolved into a frozen object, so that reading
- * one is a property access.
+ * The configs of a broker or controller. They combine the static configs from startup, the dynamic configs for the
+ * whole cluster and for this broker (KIP-226), and the defaults. After each change all values are resolved into a
+ * frozen object, so reading a config is just a property access.
  */
 
 import { assert } from "../core/assert.ts";
@@ -42,13 +42,13 @@ export class BrokerConfig {
   readonly statics: StaticSettings;
   /** Whether this node starts as its own quorum, because no other nodes are configured. */
   readonly isSingleNode: boolean;
-  /** Whether the cluster has no other node: first according to the settings, later according to the metadata. */
+  /** Whether the cluster has no other node. The value comes from the settings at first, and from the metadata later. */
   #isAlone: boolean;
   #clusterDefaults = none;
   #overrides = none;
   #values: BrokerValues;
   #listeners = new Set<ConfigListener>();
-  /** The configs of topics without own settings, and the broker's values that they were made from. */
+  /** The cached configs for topics without overrides, and the broker values from which they were computed. */
   #plainTopic: { readonly of: BrokerValues; readonly config: TopicConfig } | null = null;
 
   constructor(statics: StaticSettings = new Map()) {
@@ -131,7 +131,10 @@ export class BrokerConfig {
     return () => this.#listeners.delete(listener);
   }
 
-  /** The configs of a topic: its own `overrides`, then those of the broker. Invalid values count as not set. */
+  /**
+   * Resolves the configs of a topic: its own `overrides` take precedence over the broker's configs. Invalid values
+   * count as not set.
+   */
   topic(overrides: Overrides = none): TopicConfig {
     if (overrides.size > 0) return resolveTopicConfig(this.#values, overrides);
     // Most topics have no own settings, and share one object.
@@ -183,7 +186,7 @@ export class BrokerConfig {
   }
 }
 
-/** The configs, without their prefix, that differ for a listener between `one` and `other`. */
+/** The names of the listener configs that differ between `one` and `other`, without their listener prefix. */
 function listenerConfigs(one: Overrides, other: Overrides): Set<string> {
   const all = [...one.keys(), ...other.keys()];
   return new Set(

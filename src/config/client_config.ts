@@ -70,8 +70,8 @@ export class ClientConfig {
   readonly unused: string[] = [];
 
   /**
-   * Takes settings with Kafka's names, the highest precedence last. Throws {@link UsageError} for invalid values and
-   * for a misspelled name, which could leave a connection unprotected.
+   * Takes settings with Kafka's names; later settings override earlier ones. Throws {@link UsageError} for invalid
+   * values. Also throws for a misspelled name, because ignoring it could leave a connection unprotected.
    */
   constructor(settings: Iterable<readonly [string, string]>) {
     for (const [name, text] of settings) {
@@ -92,7 +92,10 @@ export class ClientConfig {
     }
   }
 
-  /** Whether the login is that of Amazon MSK with IAM, in either form that Java clients configure. */
+  /**
+   * Whether the client logs in to Amazon MSK with IAM. Java clients can configure this in two ways, and both are
+   * recognized.
+   */
   get isMskIam(): boolean {
     const mechanism = this.get("sasl.mechanism");
     return mechanism === "AWS_MSK_IAM" || (mechanism === "OAUTHBEARER" && this.#hasMskHandler);

@@ -55,7 +55,7 @@ export interface RowOptions {
   readonly internal?: true;
   /** Not one of Kafka's configs. */
   readonly own?: true;
-  /** The default on a node that is its own quorum, where it differs. */
+  /** The default on a node that forms a quorum alone, if it differs from the normal default. */
   readonly singleNode?: ConfigValue;
   /** How and why Sluice differs from Kafka here, in one sentence. */
   readonly differs?: string;
@@ -105,7 +105,7 @@ export function short(doc: string, fallback: number, options: RowOptions = {}): 
   return row("short", doc, fallback, options);
 }
 
-/** A whole number of 64 bits; beyond 2^53 it is rounded, which only ever means "no limit". */
+/** A 64-bit integer config. Values above 2^53 are rounded, which is harmless because they always mean "no limit". */
 export function long<Value extends number | null>(
   doc: string,
   fallback: Value,
@@ -163,7 +163,10 @@ export function secret(doc: string, options: RowOptions = {}): Definition<string
   return row<string | null>("password", doc, null, options);
 }
 
-/** The unit of a config's number: given in its row, or by the last part of its name, as in Kafka's names. */
+/**
+ * The unit of a numeric config. It comes from the config's row, or else from the suffix of the name, following Kafka's
+ * naming convention.
+ */
 export function unitOf(name: string, definition: RowOptions): Unit {
   if (definition.unit !== undefined) return definition.unit;
   const last = name.slice(name.lastIndexOf(".") + 1);

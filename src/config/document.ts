@@ -7,7 +7,10 @@ import { formatValue } from "./values.ts";
 const durations = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1000]] as const;
 const sizes = [["GiB", 1024 ** 3], ["MiB", 1024 ** 2], ["KiB", 1024]] as const;
 
-/** A number in the largest unit that divides it evenly; null when the result is not shorter. */
+/**
+ * Formats a number in the largest unit that divides it evenly. Returns null if the result is not shorter than the plain
+ * number.
+ */
 function inWords(value: number, units: readonly (readonly [string, number])[]): string | null {
   for (const [suffix, size] of units) {
     if (value >= size && value % size === 0) return `${value / size}${suffix}`;

@@ -22,7 +22,7 @@ export function editDistance(a: string, b: string, limit = Infinity): number {
       row[j] = best;
       least = Math.min(least, best);
     }
-    // A swap may still begin in the row before.
+    // Stops only above the limit, not at it, because a swap may still start from the previous row.
     if (least > limit) return limit;
     beforeLast = last;
     last = row;

@@ -1,6 +1,6 @@
 /**
- * The resolved configs of one topic: its own values, then the broker's values under the corresponding broker config
- * names.
+ * The resolved configs of one topic. A value set on the topic comes first; otherwise the corresponding broker config
+ * applies.
  */
 
 import { type ConfigValue, type Definition, unitOf } from "./definition.ts";

@@ -41,17 +41,26 @@ function scaled(text: string, factors: Readonly<Record<string, number>>): number
   return Number.isSafeInteger(value) ? value : null;
 }
 
-/** The milliseconds of a duration such as `500ms`, `5s`, `10m`, `12h`, `7d`, `2w`; null when it is not one. */
+/**
+ * Parses a duration such as `500ms`, `5s`, `10m`, `12h`, `7d`, `2w` into milliseconds. Returns null for an invalid
+ * duration.
+ */
 export function parseDuration(text: string): number | null {
   return scaled(text, msPer);
 }
 
-/** The bytes of a size such as `512B`, `10MiB` or `1GB` (1000-based without the i); null when it is not one. */
+/**
+ * Parses a size such as `512B`, `10MiB` or `1GB` into bytes (units without the i are 1000-based). Returns null for an
+ * invalid size.
+ */
 export function parseSize(text: string): number | null {
   return scaled(text, bytesPer);
 }
 
-/** `text` in a config's own unit when it is a duration or size that fits it exactly; null otherwise. */
+/**
+ * Converts a duration or size to the config's own unit. Returns null if `text` is neither, or if the conversion is not
+ * exact.
+ */
 export function parseWithUnit(text: string, unit: Unit): number | null {
   if (unit === "none") return null;
   if (unit === "bytes") return parseSize(text);

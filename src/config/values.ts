@@ -1,4 +1,6 @@
-/** Config values as text and back, as Kafka's protocol carries them: plain numbers, `true`, commas between elements. */
+/**
+ * Converts config values to and from the text form of Kafka's protocol: plain numbers, `true`, commas between elements.
+ */
 
 import { type ConfigType, type ConfigValue, type Definition, INT_MAX, LONG_MAX } from "./definition.ts";
 
@@ -13,7 +15,7 @@ const ranges: Readonly<Partial<Record<ConfigType, readonly [number, number]>>> =
   long: [-LONG_MAX, LONG_MAX],
 };
 
-/** A whole number of a type's width; null when the text is not one. */
+/** Parses an integer that fits the width of `type`. Returns null for any other text. */
 function parseWhole(text: string, type: ConfigType): number | null {
   const range = ranges[type];
   if (range === undefined || !/^[+-]?\d{1,30}$/.test(text)) return null;
@@ -26,7 +28,7 @@ function parseWhole(text: string, type: ConfigType): number | null {
   return value;
 }
 
-/** A number with a point or exponent; null when the text is not one. */
+/** Parses a number that may have a decimal point or an exponent. Returns null for any other text. */
 function parseDouble(text: string): number | null {
   if (!/^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text)) return null;
   const value = Number(text);
@@ -39,7 +41,10 @@ export function parseList(text: string): readonly string[] {
   return trimmed === "" ? [] : trimmed.split(",").map((element) => element.trim());
 }
 
-/** A value of the right type, without the spaces around it, as in Kafka; its range and choices are not checked. */
+/**
+ * Parses text into the config's type, ignoring surrounding spaces as Kafka does. Does not check the range or the
+ * allowed choices.
+ */
 export function parseType({ type }: Definition, text: string): Parsed {
   const trimmed = text.trim();
   switch (type) {
@@ -81,7 +86,10 @@ function choiceComplaint(definition: Definition, value: string): string | null {
   return `String must be one of: ${choices.join(", ")}`;
 }
 
-/** The error for a value of the right type, in Kafka's words; null when it is valid. */
+/**
+ * Validates a value that already has the right type. Returns the error in Kafka's wording, or null if the value is
+ * valid.
+ */
 export function complaintAbout(definition: Definition, value: ConfigValue): string | null {
   let complaint: string | null = null;
   if (typeof value === "number") complaint = numberComplaint(definition, value);
@@ -108,8 +116,8 @@ function formatDouble(value: number): string {
 }
 
 /**
- * A value as DescribeConfigs shows it; null for "not set". A number beyond 2^53 is rounded, so its last digits come from
- * the text that it was parsed from, where the caller has that.
+ * Formats a value as DescribeConfigs shows it; null means "not set". A number above 2^53 was rounded during parsing, so
+ * its last digits come from the original text, if the caller passes it.
  */
 export function formatValue(
   type: ConfigType,

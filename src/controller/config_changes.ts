@@ -1,6 +1,6 @@
 /**
- * AlterConfigs and IncrementalAlterConfigs, except for computing the new settings: which resources exist, which settings
- * are valid, and the records of those that change.
+ * The code that AlterConfigs and IncrementalAlterConfigs share: it checks that resources exist, validates settings, and
+ * builds records for changed settings. Computing the new settings is left to each handler.
  */
 
 import {
@@ -121,7 +121,7 @@ function changesOf<R extends AlteredConfigs>(
   const problem = settingsProblem(kind, resource, { before, after }, view);
   if (problem !== null) return problem;
   const named = { type: resource.resourceType, name: resource.resourceName };
-  // Validation has refused null values.
+  // The cast is safe, because validation has rejected null values.
   return settingRecords(named, before, after as ReadonlyMap<string, string>, view);
 }
 
@@ -139,7 +139,7 @@ const kinds: Readonly<Record<number, ResourceKind>> = {
   [ConfigResourceType.CLIENT_METRICS]: "client-metrics",
 };
 
-/** The kind of an existing resource, or why its configs cannot change. */
+/** Returns the kind of the resource if it exists, or else the reason why its configs cannot change. */
 function resourceKind(image: MetadataImage, resource: RequestedResource): ResourceKind | Refusal {
   const { resourceType, resourceName } = resource;
   const kind = kinds[resourceType];
@@ -165,8 +165,8 @@ function resourceKind(image: MetadataImage, resource: RequestedResource): Resour
 }
 
 /**
- * The empty name means all brokers. Other names must be registered brokers or controllers, or have configs that an
- * administrator may want to remove.
+ * The empty name means all brokers. Any other name must belong to a registered broker or controller, or to a node that
+ * still has configs, so that an administrator can remove them.
  */
 function brokerProblem(image: MetadataImage, name: string): Refusal | null {
   if (name === "") return null;
@@ -197,7 +197,7 @@ function settingsProblem(
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();
-  // As in Kafka, where the broker rejects configs that the controller does not know.
+  // Uses Kafka's error codes. In Kafka it is the broker that rejects configs that the controller does not know.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
   if (complaint !== null) return refuse(errorCode, complaint);
@@ -206,7 +206,7 @@ function settingsProblem(
   return fixed ?? (view.isElrEnabled ? minIsrProblem(settings, isCluster) : null);
 }
 
-/** The address of a controller is known to all nodes, so only brokers can change their listeners. */
+/** Only brokers can change their listeners, because all nodes rely on the known address of a controller. */
 function fixedListeners(
   image: MetadataImage,
   { resourceName }: RequestedResource,
@@ -285,9 +285,9 @@ export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * The records that prepare for no longer tracking eligible leaders. A partition without a leader gets the replicas that
- * may lead in its ISR, as it always had without KIP-966. Kafka forgets these replicas, and such a partition never gets
- * a leader again.
+ * The records that prepare for disabling eligible leader replicas. For a partition without a leader, the eligible
+ * replicas move into the ISR, where they would be without KIP-966. Kafka forgets these replicas, and such a partition
+ * never gets a leader again.
  */
 export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   return view.changes(({ leader, isr, elr, lastKnownElr }, { id: topicId }, partitionId) => {
@@ -300,9 +300,9 @@ export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * The eligible leader replicas depend on the old min.insync.replicas (KIP-966). A partition without a leader keeps its
- * eligible replicas, because nothing is committed there, and no other replica could lead. Kafka clears them too
- * (ClearElrRecord), and such a partition never gets a leader again.
+ * Clears the eligible leader replicas, because they depend on the old min.insync.replicas (KIP-966). A partition
+ * without a leader keeps its eligible replicas: nothing is committed there, and no other replica could lead. Kafka
+ * clears them in that case too (ClearElrRecord), and such a partition never gets a leader again.
  */
 function forgetEligible(
   { image: { topics } }: ClusterView,

@@ -85,9 +85,9 @@ export class ControllerContext {
   readonly random = (bound: number): number => this.platform.random.below(bound);
 
   /**
-   * Makes a plan and writes its records. Plans run one after the other, each on the state that the previous plans leave
-   * behind. Resolves when the written records, and the state that the plan used, are committed. A rejection writes
-   * nothing. While a plan is made in steps, all other plans wait. `what` names the plan's event loop turns in metrics.
+   * Makes a plan and writes its records. Plans run one at a time, and each sees the state after the previous plans.
+   * Resolves when both the written records and the state that the plan used are committed. A rejection writes nothing.
+   * While a plan is made in steps, all other plans wait. `what` is the metrics label for the plan's event loop turns.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,
@@ -122,7 +122,7 @@ export class ControllerContext {
     }
   }
 
-  /** Fences a broker if `isDue` still holds when it is this plan's turn, and logs `message`. */
+  /** Queues a plan that fences a broker and logs `message`, provided that `isDue` is still true when the plan runs. */
   async fence(
     id: NodeId,
     message: string,

@@ -126,7 +126,7 @@ export class Controller {
     logger.info("this node is the active controller", { epoch: leaderEpoch });
     this.#context.heartbeats.reset(this.image.brokers.values(), platform.clock.monotonicMs());
     if (this.#quorum.isInTransaction) {
-      // The controller that began the transaction is gone, so it must be aborted.
+      // Aborts the open transaction, because the controller that began it is gone.
       void this.#context.write(() => ({
         records: [{ type: "AbortTransactionRecord", data: {} }],
         result: null,

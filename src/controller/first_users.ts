@@ -1,6 +1,6 @@
 /**
- * The first users of a new cluster, without whom nobody could log in to create others. They come from the configs,
- * where they may stay: later starts create none, and log a warning when the cluster has no other users.
+ * Creates the first users of a new cluster. Without them nobody could log in to create other users. They come from the
+ * configs and may stay there: later starts do not create them, and log a warning if the cluster has no other users.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";

@@ -1,4 +1,7 @@
-/** The outcome of a request to the controller. Operating errors are values: a Kafka error code and a message. */
+/**
+ * The outcome of a request to the controller. Operational errors are returned as values: a Kafka error code and a
+ * message.
+ */
 
 import { ErrorCode } from "../protocol/error_codes.ts";
 

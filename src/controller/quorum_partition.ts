@@ -1,4 +1,6 @@
-/** Shared parts of the handlers of the quorum's APIs, which all concern one cluster, topic and partition. */
+/**
+ * Shared code of the handlers of the quorum's APIs. All of these APIs address one cluster, one topic and one partition.
+ */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -46,7 +48,7 @@ export function nodeEndpoints(info: LeaderInfo): { nodeId: number; host: string;
   return info.leaderEndpoints.slice(0, 1).map(({ host, port }) => ({ nodeId: info.leaderId, host, port }));
 }
 
-/** The response to a leader that begins or ends its epoch. */
+/** Builds the response to a BeginQuorumEpoch or EndQuorumEpoch request. */
 export function epochAnswer(reply: LeaderInfo & { readonly errorCode: number }) {
   const partition = { partitionIndex: 0, errorCode: reply.errorCode, ...leaderOf(reply) };
   return {

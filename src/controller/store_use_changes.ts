@@ -9,7 +9,7 @@ import type { ControllerContext } from "./context.ts";
 
 type Report = Pick<BrokerHeartbeatRequest, "brokerId" | "storeTerms">;
 
-/** Whether a heartbeat changes these metadata. It never does in a cluster without a store. */
+/** Whether a heartbeat changes the metadata about the use of the store. Always false in a cluster without a store. */
 export function changesStoreUse(
   controller: ControllerContext,
   image: MetadataImage,
@@ -42,7 +42,7 @@ export function storeUseChanges(
 function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
   const use = storeUseOf(image);
   const { terms } = use;
-  // Losing most of the controllers can lose terms from the metadata. The brokers' logs still depend on those terms.
+  // The metadata can lose terms when most of the controllers are lost. The brokers' logs still depend on those terms.
   const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;

@@ -51,7 +51,7 @@ export interface ShardAppend<Record> {
 export interface ShardTransaction {
   readonly producerId: Long;
   readonly producerEpoch: number;
-  /** Passed to the log with the records; null when the transaction was open there. */
+  /** Passed to the log together with the records; null if the transaction was already open in that log. */
   readonly guard: object | null;
 }
 

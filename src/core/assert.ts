@@ -13,14 +13,14 @@ export class InvariantError extends Error {
   }
 }
 
-/** A listener for broken invariants, also for caught ones; only simulations set it. */
+/** A listener that is called for every broken invariant, even if the error is caught. Only simulations set it. */
 export const invariants = {
   onBroken: (_error: InvariantError): void => {},
 };
 
 /**
- * Throws {@link InvariantError} unless `condition` holds. `what` names the invariant in one sentence. Where the text
- * contains values and the check runs often, it is a function, so that the text is only built on failure.
+ * Throws {@link InvariantError} unless `condition` holds. `what` states the invariant in one sentence. If the check
+ * runs often and the text contains values, pass a function, so that the text is built only on failure.
  */
 export function assert(condition: unknown, what: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantError(typeof what === "string" ? what : what());

@@ -19,7 +19,7 @@ export class BoundedLog {
     this.#maxPerSecond = options.maxPerSecond;
   }
 
-  /** Writes a line, or counts it; the next written line contains the number of suppressed ones. */
+  /** Writes a log line, or suppresses and counts it. The next written line reports how many lines were suppressed. */
   write(level: "info" | "warn" | "error", message: string, fields: LogFields): void {
     const nowMs = this.#nowMs();
     if (nowMs - this.#windowMs >= WINDOW_MS) {

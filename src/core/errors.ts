@@ -1,4 +1,6 @@
-/** Errors that operators and clients can cause. Wording: name the action, quote the value, say what was wanted. */
+/**
+ * Errors that operators and clients can cause. A message names the action, quotes the value and says what was expected.
+ */
 
 /** Malformed input bytes. The only consequence is that the sender loses its connection. */
 export class DecodeError extends Error {

@@ -1,7 +1,7 @@
 /**
- * Branded numbers and strings, so that an offset cannot be passed where an epoch is wanted. They cost nothing at
- * run time. Consensus and metadata use them: raft, quorum and metadata brand a value where it enters. Messages and the
- * logs of partitions carry plain numbers.
+ * Branded numbers and strings, so that an offset cannot be passed where an epoch is expected. They cost nothing at run
+ * time. Only raft, quorum and metadata use them, and brand each value as it enters. Protocol messages and partition
+ * logs use plain numbers.
  */
 
 declare const brand: unique symbol;

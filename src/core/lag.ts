@@ -1,8 +1,8 @@
 /** The lag of a consumer group, as commands, REST, the dashboard and metrics show it. */
 
 /**
- * The number of offsets that a group still has to read in a partition. Deleted records do not count, because nobody
- * can read them. A committed offset beyond the end belongs to records that a crash has lost.
+ * The number of offsets that a group still has to read in a partition. Deleted records do not count, because nobody can
+ * read them. A committed offset can be beyond the end if a crash has lost records.
  */
 export function lagAt(committedOffset: number, startOffset: number, endOffset: number): number {
   return Math.max(0, endOffset - Math.max(committedOffset, startOffset));

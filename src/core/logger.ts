@@ -1,12 +1,12 @@
 /**
- * The log of all layers for operators. The composition root decides where it goes; the simulator keeps it in a
+ * The operator log that all layers write to. The composition root chooses its destination; the simulator keeps it in a
  * transcript.
  */
 
 /** Values that make a line searchable: node, topic, partition, connection, bytes. */
 export type LogFields = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-/** From the least to the most severe. There are no messages at "fatal", which therefore turns a log off. */
+/** The levels, from least to most severe. Nothing is logged at "fatal", so that level turns logging off. */
 export const logLevels = ["trace", "debug", "info", "warning", "error", "fatal"] as const;
 export type LogLevel = (typeof logLevels)[number];
 
@@ -18,7 +18,7 @@ export interface Logger {
   error(message: string, fields?: LogFields): void;
   /** The same logger with more fields on every line. */
   with(fields: LogFields): Logger;
-  /** The least severe level that is logged, which may change at any time; left out when it cannot change. */
+  /** The minimum level that is logged. The level may change at any time. The field is absent if the level is fixed. */
   readonly threshold?: { level: LogLevel };
 }
 

@@ -21,7 +21,7 @@ export class Prng {
     this.#b = seed | 0;
     this.#c = Math.floor(seed / TWO_POW_32) | 0;
     this.#counter = 1;
-    // The first draws still look like the seed.
+    // Discards the first draws, because they are still correlated with the seed.
     for (let round = 0; round < 15; round++) this.uint32();
   }
 

@@ -1,8 +1,9 @@
 /**
- * The terms of a cluster with remote storage. Each active controller begins a term, and the metadata list the terms. A
- * cluster that is restored from a copy begins different terms than the original, so the list identifies its history.
+ * The terms of a cluster with remote storage. Each active controller begins a term, and the metadata lists all terms. A
+ * cluster that is restored from a copy begins different terms than the original, so the list identifies a cluster's
+ * history.
  *
- * A term is 12 hexadecimal digits: 5 for its number, and 7 random ones.
+ * A term is 12 hexadecimal digits: 5 for its number, and 7 random digits.
  */
 
 import { toHex } from "./bytes/hex.ts";
@@ -14,7 +15,7 @@ export const MAX_TERMS = 1_000;
 
 const NUMBER_DIGITS = 5;
 const MAX_NUMBER = 16 ** NUMBER_DIGITS - 1;
-/** Replaces the random digits in a term at which the cluster was rebuilt from its store. */
+/** Used instead of the random digits to mark a term in which the cluster was rebuilt from its store. */
 const RECOVERY = "0000000";
 
 export function isTerm(text: string): boolean {
@@ -29,7 +30,7 @@ export function isRecovery(term: string): boolean {
   return term !== NO_TERM && term.endsWith(RECOVERY);
 }
 
-/** The terms with a new one at their end. */
+/** Returns `terms` with a new term appended. */
 export function withNewTerm(terms: readonly string[], randomBytes: (length: number) => Uint8Array): string[] {
   return extended(terms, toHex(randomBytes(4)).slice(1).replace(RECOVERY, "0000001"));
 }

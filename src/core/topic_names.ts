@@ -39,7 +39,7 @@ export function isValidTopicName(name: string): boolean {
   return topicNameProblem(name) === null;
 }
 
-/** Names that differ only in these two characters share a metric name, so only one of them may exist. */
+/** Names that differ only in "." and "_" share a metric name, so only one of them may exist. */
 export function collisionKey(name: string): string {
   return name.replaceAll(".", "_");
 }

@@ -62,7 +62,7 @@ function isSamePath(one: string, other: string): boolean {
   return one.replace(/\/+$/, "") === other.replace(/\/+$/, "");
 }
 
-/** Why a directory that had replicas cannot be used; null when it can. */
+/** Checks a directory that had replicas. Returns why it cannot be used, or null if it is usable. */
 function problemOf(disk: Disk, path: string): string | null {
   if (!disk.exists(`${path}/${META_PROPERTIES}`) && !hasLogs(disk, path)) return `it is empty now: ${HINT}`;
   try {
@@ -70,7 +70,7 @@ function problemOf(disk: Disk, path: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // A lock held by another process is not a disk failure; it aborts the start later.
+    // A lock held by another process is not a disk failure. A later step of the start fails because of the lock.
     return error.code === "locked" ? null : error.message;
   }
 }
@@ -87,8 +87,8 @@ const HINT =
   `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
 
 /**
- * The directories to record for the next start. Empty for a node with a single directory, which has nothing to compare
- * it with.
+ * The directories to record for the next start. Empty for a node with a single directory, because there is no other
+ * directory to compare it with.
  */
 export function directoriesToNote(
   { logs, metadata }: NodeDirectories,
@@ -117,7 +117,10 @@ export function lockDirectories(
   return locks;
 }
 
-/** Writes `meta.properties` in each directory, or checks the node and cluster in it. Throws {@link UsageError}. */
+/**
+ * Writes `meta.properties` in each directory. If the file exists, checks its node id and cluster id instead. Throws
+ * {@link UsageError}.
+ */
 export async function openMetas(
   { logs, metadata, missing }: NodeDirectories,
   platform: Platform,
@@ -136,8 +139,8 @@ export async function openMetas(
 }
 
 /**
- * Without its metadata log a node would treat its own topics as unknown. Logs an error when the log is missing, and
- * throws {@link UsageError} when it is in another directory than the configs say.
+ * Checks where the metadata log is, because without it a node would treat its own topics as unknown. Logs an error if
+ * the log is missing. Throws {@link UsageError} if the log is not in the configured directory.
  */
 export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Disk, logger: Logger): void {
   if (disk.exists(`${metadata}/${METADATA_LOG}`)) return;

@@ -1,6 +1,6 @@
 /**
- * Reserves some disk space for the metadata log and for restarts, with a ballast file. Other programs may fill a disk
- * completely, and a node that cannot write the metadata log would continue with old metadata.
+ * A ballast file that reserves disk space for the metadata log and for restarts. Other programs may fill the disk
+ * completely, and a node that cannot write its metadata log would keep running with stale metadata.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -32,7 +32,7 @@ export class DiskBallast {
   readonly #directory: string;
   readonly #timer: Timer;
 
-  /** Removes the file at once when the disk of `directory` is full, so that a node can start on it. */
+  /** If the disk of `directory` is full, removes the ballast file at once, so that the node can start. */
   constructor(parts: DiskBallastParts, directory: string) {
     this.#parts = parts;
     this.#directory = directory;

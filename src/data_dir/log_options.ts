@@ -17,7 +17,7 @@ export function logManagerOptions(
   reports: LogReports,
 ): LogManagerOptions {
   const { platform, config } = node;
-  // Use the broker's defaults until the metadata, which has the topic configs, is replayed.
+  // Uses the broker's defaults at first. The topic configs are known only after the metadata log is replayed.
   const defaults = logConfigOf(config.topic());
   return {
     platform,
@@ -67,7 +67,7 @@ export function compactionSettings(config: BrokerConfig): CompactionRunnerSettin
 
 const DAY_MS = 24 * 3_600_000;
 
-/** Reports what happens to logs to operators: important events one by one, the others as a summary. */
+/** Logs the events of partition logs for operators: important events one by one, the others as a summary. */
 export class LogReports {
   readonly #logger: Logger;
   /** How many logs are still to be checked. */

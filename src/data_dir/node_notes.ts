@@ -1,7 +1,7 @@
 /**
- * State for the next start that Kafka's files do not hold: `sluice.properties` beside the metadata log. Without it, a
- * node would restart on a port that its peers do not know. And a node that crashed between joining a cluster and
- * learning its voters would create a new cluster.
+ * State for the next start that Kafka's files do not hold. It is stored in `sluice.properties` next to the metadata
+ * log. Without it, a node would restart on a port that its peers do not know. Also, a node that crashed after joining a
+ * cluster but before learning its voters would create a new cluster.
  */
 
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
@@ -14,11 +14,11 @@ import type { Address } from "../platform/network/network.ts";
 import type { MetaProperties } from "../quorum/files/meta_properties.ts";
 
 const FILE = "sluice.properties";
-/** The prefix of entries with the path of a log directory, by its id. */
+/** The prefix of the entries that map the id of a log directory to its path. */
 const LOG_DIR = "log.dir.";
 
 export interface NodeNotes {
-  /** The port that the controller's listener chose on the first start; 0 when it never did. */
+  /** The port that the controller's listener chose on the first start; 0 if the listener never chose a port. */
   readonly controllerPort: number;
   /** The controller addresses of the cluster that this node joined; empty if it created the cluster. */
   readonly controllers: readonly Address[];

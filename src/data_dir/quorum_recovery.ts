@@ -1,7 +1,7 @@
 /**
- * Makes a controller the only voter of its cluster when the majority is permanently lost. Raft cannot decide that: the
- * operator declares that the others will not come back. This module writes the records that a leader would have sent to
- * the last survivor: a new epoch, and a voter set with only this controller.
+ * Makes a controller the only voter of its cluster when the majority is permanently lost. Raft cannot detect a
+ * permanent loss, so the operator declares that the other voters will not come back. This module writes the records
+ * that a leader would have sent to the last survivor: a new epoch, and a voter set with only this controller.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -27,8 +27,8 @@ export interface Remains {
   /** The other voters. */
   readonly others: readonly Voter[];
   /**
-   * The end of the metadata log. Among several survivors, the one with the highest epoch, then offset, is the most up
-   * to date.
+   * The end of the metadata log. The most up-to-date survivor is the one with the highest epoch, and then the highest
+   * offset.
    */
   readonly endOffset: Offset;
   readonly endEpoch: LeaderEpoch;
@@ -57,7 +57,7 @@ export async function readRemains(machine: Machine, directory: string, logger: L
     }
     return {
       meta,
-      // The controller records its own endpoints once it is the leader.
+      // The endpoints can be empty here, because the controller records its own once it is the leader.
       own: seat ?? { ...key, endpoints: [], ...SUPPORTED_KRAFT_VERSIONS },
       isVoter: seat !== undefined,
       others: voters.filter((voter) => voter !== seat),
@@ -78,7 +78,7 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
-    // Committed records that are missing from this log are abandoned.
+    // Removes the commit mark. This gives up any committed records that are missing from this log.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;

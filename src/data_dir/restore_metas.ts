@@ -1,6 +1,7 @@
 /**
- * Restores `meta.properties`, which holds the node id and cluster id of a directory. Common advice for Kafka's cluster
- * id mismatch is to delete this file. With a new identity, the node would match neither its cluster nor its own data.
+ * Restores `meta.properties`, which holds the node id and cluster id of a directory. Users often delete this file,
+ * because that is common advice for Kafka's cluster id mismatch error. With a new identity, the node would match
+ * neither its cluster nor its own data.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -17,7 +18,10 @@ import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
 import { hasLogs, type NodeDirectories } from "./directories.ts";
 import { readNotes } from "./node_notes.ts";
 
-/** Restores the file in directories that still have data. Throws {@link UsageError} when its content is unknown. */
+/**
+ * Restores the file in directories that still have data. Throws {@link UsageError} if the file's former content cannot
+ * be determined.
+ */
 export async function restoreMetas(
   { logs, metadata }: NodeDirectories,
   platform: Pick<Platform, "disk" | "random">,

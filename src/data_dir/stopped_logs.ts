@@ -1,4 +1,4 @@
-/** Opens and appends to the logs of a node that does not run, for commands that write its directories. */
+/** Opens and appends to the logs of a stopped node, for commands that write to its directories. */
 
 import { BrokerConfig } from "../config/broker_config.ts";
 import { silentLogger } from "../core/logger.ts";

@@ -1,4 +1,4 @@
-/** Opens the metadata log of a node that does not run, for commands that work on its directories. */
+/** Opens the metadata log of a stopped node, for commands that work on its directories. */
 
 import { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";

@@ -24,8 +24,8 @@ export class Circle {
   effects: GossipEffect[] = [];
   #lastNumber = 0;
   /**
-   * Lifeguard's local health: a node whose pings get no response, or that is suspected itself, may be the slow one,
-   * and gives the others more time.
+   * Lifeguard's local health score. If a node's pings get no response, or the node is suspected, the node itself may be
+   * slow. It then uses longer timeouts for the other nodes.
    */
   #slowness = 0;
 

@@ -3,13 +3,14 @@
  * (Dadgar, Phillips, Currey 2017) for nodes that are slow themselves. A pure step function: an event and the time go
  * in, effects come out.
  *
- * Each node pings one other node at a time, in turn, so its cost does not grow with the cluster. A node that does not
- * respond is also pinged through other nodes. If none of them gets a response, the node is suspected, and all nodes are
- * notified. Only the suspected node itself can refute the suspicion, with a higher incarnation. If it does not, and
- * enough other nodes got no response from it either, it counts as dead until it comes back.
+ * Each node pings one other node at a time, round-robin, so its cost does not grow with the cluster. A node that does
+ * not respond is also pinged through other nodes. If none of them gets a response, the node is suspected, and all nodes
+ * are notified. Only the suspected node itself can refute the suspicion, with a higher incarnation. It counts as dead
+ * if it does not refute the suspicion and enough other nodes got no response from it either. It stays dead until it
+ * comes back.
  *
- * The metadata log defines the members, not gossip. Gossip makes no decisions about records either: when a node is
- * dead, the others only wait less long for it.
+ * Membership comes from the metadata log, not from gossip. Gossip makes no decisions about records either. Its only
+ * effect is that the other nodes wait less long for a dead node.
  */
 
 import { assert } from "../core/assert.ts";
@@ -51,7 +52,7 @@ export class Gossip {
     return { effects: circle.effects, nextDeadlineMs: this.#deadlineMs };
   }
 
-  /** The state of a node; null when it is no member, or has never responded to this node. */
+  /** The state of a node; null if it is not a member, or has never responded to this node. */
   standingOf(id: NodeId): Standing | null {
     const member = this.#circle.members.get(id);
     return member === undefined || (!member.hasAnswered && member.standing === "alive")
@@ -66,7 +67,10 @@ export class Gossip {
     return counts;
   }
 
-  /** A paused node could not receive responses, so all its timeouts are extended by the pause. */
+  /**
+   * Extends all timeouts by the length of a pause of this process, because it could not receive responses during the
+   * pause.
+   */
   #forgive(lateMs: number): void {
     if (lateMs < MAX_STEP_DELAY_MS) return;
     const { probes, members } = this.#circle;
@@ -88,7 +92,7 @@ export class Gossip {
     }
   }
 
-  /** Ignores messages of unknown nodes, and those for the node that had this address before. */
+  /** Ignores messages from unknown nodes, and messages addressed to the previous node at this address. */
   #receive(message: GossipMessage): void {
     const circle = this.#circle;
     const sender = circle.members.get(message.from);
@@ -97,7 +101,7 @@ export class Gossip {
     for (const news of message.news) learn(circle, news);
     if (message.kind === "ask" && circle.probes.size >= MAX_PROBES) return;
     handleMessage(circle, message);
-    // The sender's datagrams arrive, but this node's first ping may have been lost.
+    // Pings the sender again: its datagrams arrive here, but this node's first ping to it may have been lost.
     if (!sender.hasAnswered) sender.isGreeted = false;
   }
 
@@ -106,8 +110,8 @@ export class Gossip {
     let deadlineMs = circle.nextPingMs;
     for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
-    // One node's death may reduce the witnesses needed for another's. That death is then due at once, which does not
-    // count as a late step.
+    // Never returns a past time. When one node dies, fewer witnesses may be needed to declare another node dead, so
+    // that deadline may already have passed. This must not count as a late step.
     return Math.max(circle.nowMs, deadlineMs);
   }
 }

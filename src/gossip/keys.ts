@@ -1,6 +1,6 @@
 /**
- * The keys that sign the datagrams of a cluster. The leader of the controllers makes them and sends them with the
- * metadata, over connections that are already secured. They are never stored.
+ * The keys that sign the datagrams of a cluster. The leader of the controllers generates them and sends them with the
+ * metadata, over connections that are already secured. The keys are never stored.
  */
 
 import { isSameList } from "../core/collections/lists.ts";
@@ -14,7 +14,7 @@ const DISTRIBUTION_MS = 60_000;
 
 export class GossipKeys {
   readonly #random: (length: number) => Uint8Array;
-  /** The first key signs; all of them are accepted. */
+  /** The first key is used for signing; all keys are accepted for verification. */
   #keys: readonly Uint8Array[] = [];
   /** The signing key before the current ones, which some nodes may not have yet. */
   #former: Uint8Array | null = null;

@@ -9,13 +9,16 @@ export interface Member {
   /** -1 before the first message. */
   incarnation: number;
   standing: Standing;
-  /** Whether it has ever responded to this node. A node behind a firewall never does, so its silence means nothing. */
+  /**
+   * Whether the member has ever responded to this node. A node behind a firewall never responds, so its silence is no
+   * sign of failure.
+   */
   hasAnswered: boolean;
-  /** Whether this node has sent the first ping, which does not wait for its turn. */
+  /** Whether this node has sent its first ping to the member. The first ping is sent outside the round-robin order. */
   isGreeted: boolean;
   /** The time at which the suspicion began. */
   suspectedMs: number;
-  /** The nodes whose pings it has not answered since the suspicion began. */
+  /** The nodes whose pings the member has not responded to since the suspicion began. */
   readonly witnesses: Set<NodeId>;
 }
 
@@ -63,13 +66,16 @@ export class Members {
         witnesses: new Set(),
       };
       this.#members.set(id, member);
-      // A random place: nodes that start together would otherwise all ping the same one at the same time.
+      // Inserts at a random position. Otherwise nodes that start together would all ping the same member at the same
+      // time.
       this.#order.splice(this.#random(this.#order.length + 1), 0, member);
     }
     return gone;
   }
 
-  /** The next member to ping: each in turn, so that none waits longer than a round (SWIM section 4.3). */
+  /**
+   * The next member to ping, in round-robin order, so that every member is pinged once per round (SWIM section 4.3).
+   */
   next(): Member | undefined {
     if (this.#next >= this.#order.length) this.#next = 0;
     return this.#order[this.#next++];
@@ -88,8 +94,9 @@ export class Members {
   }
 
   /**
-   * The number of witnesses needed to declare a node dead: a majority of the others, but no more than three. A node
-   * that is itself cut off finds no witnesses, because the nodes that do not respond to it count too.
+   * The number of witnesses needed to declare a node dead: a majority of the other nodes, but at most three. The
+   * majority also counts nodes that do not respond to this node. So a node that is itself cut off cannot reach that
+   * number.
    */
   witnessesNeeded(target: NodeId): number {
     let others = 1;

@@ -17,9 +17,9 @@ import type { NodeId } from "../core/ids.ts";
 import type { News, Standing } from "./types.ts";
 
 /**
- * The kinds of messages. `ping` wants an `answer`. `answer`: `about` has responded to the ping with this number; a
- * helper passes it on. `ask` asks a helper to ping `about`. `silence`: the helper got no response from `about`.
- * `news` carries only news.
+ * The kinds of messages. `ping` requests an `answer`. `answer` says that node `about` has responded to the ping with
+ * this number; a helper forwards it. `ask` requests that a helper ping `about`. `silence` says that the helper got no
+ * response from `about`. `news` carries only news.
  */
 export type MessageKind = "ping" | "answer" | "ask" | "silence" | "news";
 
@@ -34,7 +34,7 @@ export interface GossipMessage {
   readonly news: readonly News[];
 }
 
-/** The most news in one datagram, so that it fits into one packet. */
+/** The maximum number of news items in one datagram, so that it fits into one packet. */
 export const MAX_NEWS = 12;
 export const MAX_WITNESSES = 4;
 const VERSION = 1;
@@ -73,7 +73,7 @@ export function encodeMessage(message: GossipMessage): Uint8Array<ArrayBuffer> {
   return bytes.subarray(0, at);
 }
 
-/** Decodes a message; null when the bytes are not one. */
+/** Decodes a message; null if the bytes are invalid. */
 export function decodeMessage(bytes: Uint8Array): GossipMessage | null {
   if (bytes.length < HEAD_BYTES || bytes.length > MAX_MESSAGE_BYTES) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

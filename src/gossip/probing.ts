@@ -8,18 +8,20 @@ import type { Circle } from "./circle.ts";
 import type { GossipMessage } from "./messages.ts";
 import { suspect } from "./suspicion.ts";
 
-/** How many nodes are asked to ping a silent one. */
+/** The number of helper nodes that ping a node that does not respond. */
 const HELPERS = 3;
-/** The timeout of a helper in relation to that of a ping: it has to ping first. */
+/**
+ * A helper's timeout, as a multiple of the ping timeout. It is longer because the helper must first send its own ping.
+ */
 const HELPER_TIMEOUT_FACTOR = 1.5;
 /**
- * How many suspected nodes are pinged without a pause. The limit keeps a node that is cut off from pinging all
- * others.
+ * The maximum number of suspected nodes that are pinged continuously. Without this limit, a node that is cut off would
+ * ping all other nodes.
  */
 const MAX_PINGED_SUSPECTS = 4;
 /**
- * With this many pings in flight, first pings to new members wait, so that the responses of a large cluster do not
- * arrive at once.
+ * While this many pings are in flight, first pings to new members are delayed. Otherwise all responses of a large
+ * cluster would arrive at once.
  */
 const MAX_FIRST_PINGS = 16;
 
@@ -56,8 +58,8 @@ function isPinged(circle: Circle, id: NodeId): boolean {
 }
 
 /**
- * Pings new members without waiting for their turn: silence means something only after two nodes have reached each
- * other, and a node may freeze in its first second.
+ * Pings new members at once, outside the round-robin order. Silence counts as a failure only after two nodes have
+ * reached each other, and a node may freeze in its first second.
  */
 export function greet(circle: Circle): void {
   for (const member of circle.members) {
@@ -97,7 +99,7 @@ function askHelpers(circle: Circle, number: number, probe: Probe): void {
   const { members, nowMs, config, timeoutFactor } = circle;
   probe.isIndirect = true;
   probe.deadlineMs = nowMs + config.pingTimeoutMs * HELPER_TIMEOUT_FACTOR * timeoutFactor;
-  // The first datagram may have been lost.
+  // Pings again, because the first datagram may have been lost.
   circle.send("ping", probe.target, probe.target, number);
   if (members.get(probe.target)?.hasAnswered !== true) return;
   const helpers = members.helpers(probe.target, HELPERS);
@@ -109,7 +111,7 @@ function askHelpers(circle: Circle, number: number, probe: Probe): void {
 function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): void {
   const member = circle.members.get(target);
   if (member === undefined || !member.hasAnswered || member.standing === "dead") return;
-  // Helpers also report that they got no response. When none of them reports, this node may be the one that is cut
+  // Helpers send a report even when they get no response. So if no helper reports, this node may be the one that is cut
   // off.
   if (helperCount > 0 && witnesses.size === 0) circle.onSlow();
   suspect(circle, member, [circle.config.localId, ...witnesses]);

@@ -1,6 +1,6 @@
 /**
- * The news that a node passes on. They travel with the messages that are sent anyway, the least sent first (SWIM
- * section 4.1).
+ * The news that a node spreads. Items are piggybacked on messages that are sent anyway, and the least often sent items
+ * go first (SWIM section 4.1).
  */
 
 import type { NodeId } from "../core/ids.ts";
@@ -18,7 +18,7 @@ interface Rumour {
 export class Rumours {
   readonly #rumours = new Map<NodeId, Rumour>();
 
-  /** Adds news about a node, which replace older ones about it. */
+  /** Adds a news item about a node. It replaces any older item about that node. */
   add(news: News): void {
     this.#rumours.set(news.id, { news, toldCount: 0 });
   }

@@ -19,7 +19,7 @@ function become(circle: Circle, member: Member, standing: Standing): void {
   if (isNew) circle.effects.push({ type: "standing", id: member.id, standing });
 }
 
-/** Suspects a member that did not respond to this node and to the helpers that it asked. */
+/** Suspects a member that responded neither to this node nor to its helpers. */
 export function suspect(circle: Circle, member: Member, witnesses: Iterable<NodeId>): void {
   if (member.standing === "dead") return;
   const isNew = addWitnesses(member, witnesses) || member.standing === "alive";
@@ -59,7 +59,7 @@ export function learn(circle: Circle, news: News): void {
   if (hasMore || member.standing !== "suspect") become(circle, member, "suspect");
 }
 
-/** Other nodes suspect this one: it shows that it is alive, and uses longer timeouts from now on. */
+/** Handles a suspicion against this node: announces that the node is alive, and uses longer timeouts from now on. */
 function defend(circle: Circle, { standing, incarnation }: News): void {
   if (standing === "alive" || incarnation < circle.incarnation) return;
   circle.incarnation = incarnation + 1;
@@ -69,7 +69,7 @@ function defend(circle: Circle, { standing, incarnation }: News): void {
   circle.tellDeciders(id);
 }
 
-/** When a suspected node counts as dead unless it responds; Infinity while it has too few witnesses. */
+/** The time at which a suspected node counts as dead unless it responds; Infinity while there are too few witnesses. */
 export function deathMs(circle: Circle, member: Member): number {
   if (member.standing !== "suspect" || member.witnesses.size < circle.members.witnessesNeeded(member.id)) {
     return Infinity;

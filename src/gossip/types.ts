@@ -3,13 +3,16 @@
 import type { NodeId } from "../core/ids.ts";
 import type { GossipMessage } from "./messages.ts";
 
-/** The state of a node. A suspected node can still show that it is alive; a dead one must come back. */
+/** The state of a node. A suspected node can still refute the suspicion. A dead node stays dead until it comes back. */
 export type Standing = "alive" | "suspect" | "dead";
 
 /** News about a node. */
 export interface News {
   readonly id: NodeId;
-  /** Only the node itself raises it, when it is suspected. Nothing else disproves the suspicion. */
+  /**
+   * A node increases its own incarnation when it is suspected; no other node can. This is the only way to refute a
+   * suspicion.
+   */
   readonly incarnation: number;
   readonly standing: Standing;
   /** The nodes whose pings a suspected node did not answer; empty otherwise. */
@@ -34,7 +37,10 @@ export interface GossipConfig {
 export const DEFAULT_TIMES = { pingIntervalMs: 200, pingTimeoutMs: 80, suspicionMs: 400 } as const;
 
 export type GossipEvent =
-  /** The other nodes of the cluster, and the subset that acts on changes and is notified at once. */
+  /**
+   * `ids` are the other nodes of the cluster. `deciders` are the nodes among them that act on changes, and are
+   * therefore notified at once.
+   */
   | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly deciders: readonly NodeId[] }
   | { readonly type: "message"; readonly message: GossipMessage }
   /** Time has passed. A tick too early does no harm. */

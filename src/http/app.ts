@@ -21,7 +21,10 @@ export interface HttpEnv {
   };
 }
 
-/** The routes of a node. `quick` answers very frequent requests without the router; it returns null for all others. */
+/**
+ * The routes of a node. `quick` handles very frequent requests without the router, and returns null for all other
+ * requests.
+ */
 export type App = Hono<HttpEnv> & { quick?: (request: Request, sender: Sender) => Promise<Response> | null };
 
 /** Creates all routes. Resources are opened when the first request needs them. */

@@ -31,8 +31,8 @@ interface CommonContext {
   readonly random: Random;
   readonly logger: Logger;
   /**
-   * A client of the cluster, which reaches a node's own broker through memory. One for all requests, made on first
-   * use; callers do not close it.
+   * A client of the cluster; it reaches the node's own broker in memory. It is created on first use and shared by all
+   * requests. Callers must not close it.
    */
   cluster(): Cluster;
   /** Aborts when the server starts to stop; streaming responses end then. */
@@ -59,7 +59,10 @@ export interface HttpContext extends CommonContext {
   registry(): Promise<Registry>;
   readonly metrics: MetricsSource;
   readonly health: HealthSource;
-  /** The current activity of this node, for live charts. Rates need two samples, so the first one has none. */
+  /**
+   * The current activity of this node, for live charts. The first sample has no rates, because a rate needs two
+   * samples.
+   */
   live(): Promise<LiveSnapshot>;
   /** The failure laboratory of `sluice demo`; null on every real node. */
   readonly demo: DemoControl | null;

@@ -4,8 +4,8 @@
 export type DemoAction = "fence" | "unfence" | "stop" | "start" | "restart" | "kill" | "isolate" | "heal";
 
 /**
- * A node of the demo cluster as its keeper sees it. This view is correct even when the cluster does not know the node's
- * state.
+ * A node of the demo cluster, as seen by the code that starts and stops it. This view is correct even when the cluster
+ * does not know the node's state.
  */
 export interface DemoNode {
   readonly id: number;

@@ -11,7 +11,7 @@ import type { HttpLoad } from "./load.ts";
 import { Problem, problemOf, problemResponse } from "./rest/problem.ts";
 import { anybody, type SentHandler } from "./sender.ts";
 
-/** Where the routes come from, each loaded when it is first needed. */
+/** The loaders of the routes. Each loader is called when its routes are first needed. */
 export interface Apps {
   /** Health and metrics. */
   readonly probes: () => Promise<App>;
@@ -70,14 +70,15 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       new Request(request.url, { headers: request.headers }),
       sentBy,
     );
-    // A stream occupies its slot until it ends.
+    // Cancels the body, because a stream would occupy its slot until it ends.
     await body?.cancel();
     return new Response(null, { status, headers });
   };
   return async (request, info) => {
     let response: Response;
     const isFull = counters.active - load.awaitedBodies >= limits.maxRequests;
-    // An overloaded node is still healthy; an orchestrator must not restart it.
+    // Probes pass even when the node is full. An overloaded node is still healthy, and an orchestrator must not restart
+    // it.
     if (isFull && !isProbe(request)) response = refuse(tooBusy(limits), request);
     else {
       counters.active++;

@@ -6,7 +6,10 @@ import { printExact, WrittenJson } from "../core/text/exact_json.ts";
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { PlainSteps } from "../core/work/steps.ts";
 
-/** Lists are split into steps down to this depth: a response has topics, and topics have partitions. */
+/**
+ * Lists are serialized in steps down to this nesting depth. It covers a response with topics, and topics with
+ * partitions.
+ */
 const LEVELS = 4;
 
 /** The chunk size of a long response. */
@@ -14,7 +17,10 @@ export const CHUNK_BYTES = 65_536;
 /** How much of a long string is converted at a time; a multiple of 3, for base64. */
 const PART_BYTES = 49_152;
 
-/** A string that is built from its bytes only while the client reads it, because its JSON can be six times as large. */
+/**
+ * A string that is kept as bytes and converted to JSON only while the client reads it. Its JSON can be six times as
+ * large as the bytes.
+ */
 export class LongString {
   readonly bytes: Uint8Array;
   /** Otherwise the bytes are UTF-8. */

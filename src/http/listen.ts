@@ -32,15 +32,16 @@ export function httpAddress(config: BrokerConfig): Address | null {
 }
 
 /**
- * Whether the system chooses every port. In that case 8080 also stays free for others, such as the program under test.
+ * Whether the config lets the system choose every port. In that case HTTP does not take 8080 either, so that it stays
+ * free for other programs, such as the program under test.
  */
 function asksForFreePorts(config: BrokerConfig): boolean {
   return !config.statics.has("http.listen") && config.get("listeners").every((one) => /:0$/.test(one));
 }
 
 /**
- * Starts the HTTP listener. When the address is the default one and its port is taken, any free port is used: a
- * second broker on a machine must not fail because of a page that nobody asked for.
+ * Starts the HTTP listener. If the address is the default and its port is in use, any free port is used instead. A
+ * second broker on a machine must not fail because of an HTTP listener that nobody configured.
  */
 export async function listenHttp(
   http: Http,

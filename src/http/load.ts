@@ -1,7 +1,7 @@
 /**
- * Limits the resources of HTTP requests: the number of requests whose bodies are arriving, and the memory of large
- * bodies and of large responses that clients do not read (`http.max.queued.bytes`). Small bodies and responses are
- * never rejected.
+ * Limits the resources of HTTP requests. One limit is the number of request bodies that are being received. The other
+ * is the memory for large bodies and for large responses that clients have not read (`http.max.queued.bytes`). Small
+ * bodies and responses are never rejected.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -60,7 +60,7 @@ export class HttpLoad {
     return this.#bytes;
   }
 
-  /** Counts a body that has begun to come. Throws a {@link Problem} when there is no memory for it. */
+  /** Reserves memory for a body that has started to arrive. Throws a {@link Problem} when there is no memory for it. */
   holdBody(bytes: number): BodyMemory {
     this.checkMemory();
     const holding = this.#hold(bytes, null);
@@ -87,7 +87,10 @@ export class HttpLoad {
     return new Response(this.#streamOf(pieces.toReversed(), total, pause), init);
   }
 
-  /** Text is released once the client has read it, and long strings at the end. `pieces` is in reverse order. */
+  /**
+   * Streams the pieces. The memory of text is released once the client has read it; the memory of long strings is
+   * released at the end. `pieces` is in reverse order.
+   */
   #streamOf(
     pieces: Piece[],
     total: number,
@@ -104,7 +107,7 @@ export class HttpLoad {
     };
     return new ReadableStream({
       pull: (controller) => {
-        // The memory is counted only now, because the response to a HEAD request is never read.
+        // The memory is counted only at the first read, because the response to a HEAD request is never read.
         holding ??= this.#hold(total, () => {
           drop();
           controller.error(new Error("the client did not read its response"));
@@ -116,7 +119,7 @@ export class HttpLoad {
         );
         if (value === undefined) return controller.close();
         controller.enqueue(value);
-        // The next pull waits for this. A client that reads fast would otherwise have the thread to itself.
+        // The next pull waits for this pause. Otherwise a client that reads fast would block all other work.
         return pause?.();
       },
       cancel: () => {
@@ -141,8 +144,8 @@ export class HttpLoad {
   }
 
   /**
-   * Throws a {@link Problem} when there is no memory for another large body or response. A new one may start while the
-   * existing ones are below the limit.
+   * Throws a {@link Problem} when there is no memory for another large body or response. Another one is allowed as long
+   * as the memory already in use is below the limit.
    */
   checkMemory(): void {
     if (this.#bytes < this.#maxBytes) return;

@@ -1,11 +1,11 @@
-/** Loads the routes when the first request for one comes. */
+/** Loads the routes when the first request needs them. */
 
 import type { App } from "./app.ts";
 import type { HttpContext } from "./context.ts";
 
 /**
- * The modules that routes need, in the order of their imports. Loaded at once, they would block other requests for
- * the whole time.
+ * The modules that the routes need, in import order. They are loaded one by one, because loading them all at once would
+ * block other requests for the whole time.
  */
 const parts: readonly (() => Promise<unknown>)[] = [
   () => import("hono"),

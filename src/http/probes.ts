@@ -1,6 +1,6 @@
 /**
- * Serves health and metrics without the other routes: monitors request them every few seconds from the start on, and
- * a node that serves nothing else over HTTP need not load REST and the dashboard.
+ * Serves health and metrics without loading the other routes. Monitors request them every few seconds from the start.
+ * This way a node that serves nothing else over HTTP never loads REST and the dashboard.
  */
 
 import { Hono } from "hono";

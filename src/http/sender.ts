@@ -13,5 +13,5 @@ export interface SentInfo extends HttpRequestInfo {
   readonly sender?: Sender;
 }
 
-/** Answers a request with the permissions of its sender. */
+/** Handles a request with the permissions of its sender. */
 export type SentHandler = (request: Request, info: SentInfo) => Response | Promise<Response>;

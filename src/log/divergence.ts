@@ -14,7 +14,7 @@ export function cutOffset(
 ): number {
   if (leader.epoch < 0) return Math.min(leader.endOffset, logEndOffset);
   const own = epochs.endOffsetFor(leader.epoch, logEndOffset);
-  // Without epochs of its own, the follower can only do what the leader says.
+  // A follower without epochs of its own truncates to the leader's end offset.
   if (own.epoch < 0) return Math.min(leader.endOffset, logEndOffset);
   if (own.epoch !== leader.epoch) return Math.min(own.endOffset, logEndOffset);
   return Math.min(own.endOffset, leader.endOffset, logEndOffset);

@@ -1,4 +1,4 @@
-/** Closes a log so that it opens without reading its batches. */
+/** Closes a log cleanly, so that the next open does not have to read its batches. */
 
 import { DiskError } from "../platform/disk.ts";
 import {
@@ -17,7 +17,7 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (!await log.flush()) return false;
     const { epochs, flusher, producers } = parts;
     await flusher.idle();
-    // The next start rebuilds the files for which the disk had no space.
+    // The disk had no space for some files. The next start rebuilds them.
     if (flusher.isBehind) return false;
     await flusher.syncDirectories();
     const { active, directory, context, logEndOffset, topicId } = log;
@@ -32,7 +32,7 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (log.clean) return true;
     active.closeTimeIndex();
     await active.saveIndexes({ sync: true });
-    // The producer state may lack the information in the damaged batches.
+    // Writes no snapshot for a damaged log, because the producer state may lack information from the damaged batches.
     if (log.damage === null) {
       await context.disk.writeFileAtomic(
         offsetPath(directory, logEndOffset, SNAPSHOT_SUFFIX),

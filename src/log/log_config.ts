@@ -1,4 +1,4 @@
-/** The part of a topic's configuration that the log layer needs, under Kafka's names with the units last. */
+/** The part of a topic's configuration that the log layer needs. Fields use Kafka's names, with the unit at the end. */
 
 /** The configuration of one partition's log. The broker makes it from the topic's and the broker's configs. */
 export interface LogConfig {
@@ -6,7 +6,10 @@ export interface LogConfig {
   readonly segmentBytes: number;
   /** `segment.ms`: a segment that is not empty is rolled at this age. */
   readonly segmentMs: number;
-  /** `segment.jitter.ms`: up to this much is taken off {@link segmentMs}, so that segments do not roll at once. */
+  /**
+   * `segment.jitter.ms`: up to this much is subtracted from {@link segmentMs}, so that segments do not all roll at the
+   * same time.
+   */
   readonly segmentJitterMs: number;
   /** `segment.index.bytes`: a segment is rolled when one of its indexes would grow beyond this. */
   readonly segmentIndexBytes: number;
@@ -47,8 +50,8 @@ export interface LogConfig {
   /** `retention.disk.percent`: how much of the disk all partitions of the topic may take here; null for no limit. */
   readonly retentionDiskPercent: number | null;
   /**
-   * With `remote.storage.enable`, closed segments are copied to a store, and the retention above applies to the local
-   * disk. Null without it.
+   * Set with `remote.storage.enable`, otherwise null. Closed segments are then copied to a store, and the retention
+   * settings above apply to the local disk.
    */
   readonly tier: TierConfig | null;
   /** `remote.log.delete.on.disable` without `remote.storage.enable`: the segments in the store are deleted. */

@@ -18,7 +18,10 @@ export type LogEvent =
     readonly logEndOffset: number;
     readonly message: string;
   }
-  /** The number of logs still to be checked after an unclean stop, while the others are in use; 0 at the end. */
+  /**
+   * The number of logs that still need a check after an unclean stop, while the other logs are already in use. 0 when
+   * all are checked.
+   */
   | {
     readonly kind: "unchecked";
     readonly log: "";
@@ -112,12 +115,15 @@ export function createLogContext(options: LogContextOptions): LogContext {
   };
 }
 
-/** The open files that most machines allow a process, without its connections. */
+/** The open-file limit of a process on most machines, minus a share for its connections. */
 const DEFAULT_OPEN_FILES = 768;
 /** More would only hold memory. */
 const MAX_OPEN_FILES = 65_536;
 
-/** A quarter of the limit of open files, or half of a low limit; connections need the rest. */
+/**
+ * The number of files that logs may keep open: a quarter of the process limit, or half if the limit is low. Connections
+ * need the rest.
+ */
 function openFilesOf({ openFilesLimit = 0 }: Disk): number {
   const few = openFilesLimit === 0
     ? DEFAULT_OPEN_FILES

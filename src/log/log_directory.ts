@@ -1,6 +1,6 @@
 /**
- * One data directory: its lock, its checkpoint files and its clean-shutdown marker. The logs in it are the log
- * manager's.
+ * One data directory: its lock, its checkpoint files and its clean-shutdown marker. The logs in it belong to the log
+ * manager.
  */
 
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
@@ -35,7 +35,7 @@ export type SavedOffsets = Pick<
   "recoveryPoint" | "logStartOffset" | "highWatermark" | "firstDirtyOffset"
 >;
 
-/** The checkpoint files of a directory and what each holds of a log. */
+/** The checkpoint files of a directory, and the offset that each file stores per log. */
 const checkpoints = {
   recoveryPoints: { file: RECOVERY_POINT_CHECKPOINT, offset: "recoveryPoint" },
   logStartOffsets: { file: LOG_START_OFFSET_CHECKPOINT, offset: "logStartOffset" },
@@ -59,7 +59,10 @@ export class LogDirectory {
   readonly logs = new Map<string, PartitionLog>();
   /** Logs in the directory that are not open yet, by name: their entries in the checkpoint files stay unchanged. */
   readonly unopened = new Map<string, SavedOffsets>();
-  /** Logs that the checkpoint files name, and whose directories are gone without a trace of a deletion. */
+  /**
+   * Logs that are listed in the checkpoint files but whose directories are missing, with no sign that they were deleted
+   * on purpose.
+   */
   readonly vanished = new Map<string, SavedOffsets>();
   /** Whether the high watermark checkpoint refers to records that were lost in a power cut. */
   isHighWatermarkAhead = false;
@@ -102,7 +105,7 @@ export class LogDirectory {
     }
   }
 
-  /** The offsets in a checkpoint file. One that is damaged is reported and counts as empty. */
+  /** The offsets in a checkpoint file. A damaged file is reported and counts as empty. */
   readCheckpoint(kind: CheckpointKind, report: (event: LogEvent) => void): OffsetsByPartition {
     const path = join(this.path, checkpoints[kind].file);
     try {
@@ -118,8 +121,8 @@ export class LogDirectory {
   }
 
   /**
-   * Writes a checkpoint file if it would change. Resolves when the state at the time of the call is durable. All
-   * calls before a write begins share it. Throws DiskError.
+   * Writes a checkpoint file if its content has changed. Resolves when the state at the time of the call is durable.
+   * All calls made before a write begins share that write. Throws DiskError.
    */
   writeCheckpoint(kind: CheckpointKind): Promise<void> {
     return this.#writes.get(kind)!.run();
@@ -149,12 +152,12 @@ export class LogDirectory {
   }
 
   /**
-   * The content of a checkpoint file. Logs may be added and removed during the iteration; one that replaces another
-   * comes after it.
+   * Yields the entries of a checkpoint file. Logs may be added and removed during the iteration. A log that replaces
+   * another log is yielded after it.
    */
   *#offsets(kind: CheckpointKind): Generator<readonly [name: string, offset: number]> {
     const { offset } = checkpoints[kind];
-    // As in Kafka, two of the checkpoint files contain only logs with a value.
+    // As in Kafka, two of the checkpoint files omit logs whose offset is 0.
     const isNamed = (value: number) =>
       value !== 0 || (kind !== "logStartOffsets" && kind !== "cleanerOffsets");
     for (const closed of [this.vanished, this.unopened]) {
@@ -172,8 +175,9 @@ export class LogDirectory {
   }
 
   /**
-   * Call before removing the directories of deleted logs: at startup, a log with a high watermark and no directory
-   * counts as lost. Throws DiskError, unless the disk is full, because the removal may free space.
+   * Must be called before removing the directories of deleted logs. Otherwise the next start would find a high
+   * watermark without a directory, and count the log as lost. Throws DiskError, except on a full disk, where the
+   * removal should go ahead because it may free space.
    */
   async forgetRemoved(): Promise<void> {
     try {
@@ -185,8 +189,9 @@ export class LogDirectory {
   }
 
   /**
-   * Prepares the directory of a new log. If the checkpoint files may have entries of an earlier log with the same name,
-   * writes a marker so that the next start ignores them, and returns true. Throws DiskError.
+   * Prepares the directory of a new log. The checkpoint files may still have entries of an earlier log with the same
+   * name. In that case this writes a marker, so that the next start ignores those entries, and returns true. Throws
+   * DiskError.
    */
   beginNamesake(name: string): boolean {
     if (!this.#named.has(name)) return false;
@@ -202,8 +207,8 @@ export class LogDirectory {
   }
 
   /**
-   * Writes the checkpoint files anew, so that their entries belong to this log and not to an earlier one with its
-   * name. Calls share the writes, because thousands of logs may be created together. Throws DiskError.
+   * Rewrites the checkpoint files, so that their entries belong to this log and not to an earlier log with the same
+   * name. Concurrent calls share the writes, because thousands of logs may be created together. Throws DiskError.
    */
   endNamesake(log: PartitionLog): Promise<void> {
     this.#namesakes.add(log);
@@ -221,8 +226,8 @@ export class LogDirectory {
   }
 
   /**
-   * Removes the marker of a clean shutdown. Returns the epoch that the broker had then (KIP-966), -1 when the marker
-   * does not say; null when there is no marker.
+   * Removes the clean-shutdown marker, and returns the broker epoch stored in it (KIP-966). Returns -1 if the marker
+   * has no epoch, and null if there is no marker.
    */
   async takeCleanShutdownMarker(): Promise<number | null> {
     const path = join(this.path, CLEAN_SHUTDOWN_MARKER);
@@ -231,14 +236,14 @@ export class LogDirectory {
     const epoch = Number(/"brokerEpoch"\s*:\s*(\d{1,15})\b/.exec(content)?.[1] ?? -1);
     if (epoch >= 0) this.#handOver(epoch);
     this.#disk.remove(path);
-    // The removal must be durable, because the marker says nothing about later appends.
+    // The removal must be durable, because the marker does not cover later appends.
     await this.#disk.syncDirectory(this.path);
     return epoch;
   }
 
   /**
-   * The epoch of the broker that last used the directory and was killed. Null when unknown, or when the operating
-   * system has restarted since, because then written data may be missing.
+   * The epoch of the broker that last used the directory and was killed. Null if unknown. Also null if the operating
+   * system has restarted since, because written data may then be missing.
    */
   killedEpoch(): number | null {
     const path = join(this.path, RUNNING_MARKER);
@@ -267,8 +272,8 @@ export class LogDirectory {
   }
 
   /**
-   * If this process is killed before it gets an epoch, it has lost none of the previous process's data, even after a
-   * reboot.
+   * Carries the previous epoch over in the running marker. If this process is killed before it gets its own epoch, it
+   * has lost none of the previous process's data, even after a reboot.
    */
   #handOver(epoch: number): void {
     try {
@@ -279,7 +284,10 @@ export class LogDirectory {
     }
   }
 
-  /** Something that was written may be missing, so the next start must not count this log directory as complete. */
+  /**
+   * Removes the running marker when written data may be missing, so that the next start does not count this log
+   * directory as complete.
+   */
   removeRunningMarker(): void {
     for (let attempt = 0; attempt < REMOVAL_ATTEMPTS; attempt++) {
       try {

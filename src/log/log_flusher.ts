@@ -1,7 +1,7 @@
 /**
- * Syncs a log. Concurrent callers share one sync. Files that only make recovery faster (indexes, producer snapshots,
- * the leader epoch checkpoint) are synced after the callers have their result, and only then does the recovery point
- * advance.
+ * Syncs a log. Concurrent callers share one sync. Some files only make recovery faster: indexes, producer snapshots and
+ * the leader epoch checkpoint. They are synced after the callers have their result, and only then does the recovery
+ * point advance.
  */
 
 import { DiskError } from "../platform/disk.ts";
@@ -60,7 +60,7 @@ export class LogFlusher {
   #waiters: Waiter[] = [];
   #running: Promise<void> | null = null;
   #isStopped = false;
-  /** Whether the next round waits until there may be disk space or open files again. */
+  /** Whether the next flush round is delayed because the disk was full or no file could be opened. */
   #isResting = false;
   /** Counts truncations. */
   #generation = 0;
@@ -94,7 +94,7 @@ export class LogFlusher {
     this.#kick();
   }
 
-  /** Resolves true when everything below `offset` survives a crash, false when that will not happen any more. */
+  /** Resolves true once everything below `offset` is durable, or false if that can no longer happen. */
   flushedTo(offset: number): Promise<boolean> {
     if (offset <= this.flushedOffset) return DONE;
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -127,7 +127,7 @@ export class LogFlusher {
     this.#settle((waiter) => waiter.offset > endOffset, false);
   }
 
-  /** The log is empty and begins at `offset`, so that everything below is as durable as it will ever be. */
+  /** Called when the log is empty and begins at `offset`. Nothing below that offset needs a flush any more. */
   restartAt(offset: number): void {
     this.flushedOffset = offset;
     this.recoveryPoint = offset;
@@ -136,8 +136,9 @@ export class LogFlusher {
   }
 
   /**
-   * Ends all waits, because the log is closed or offline. The recovery point does not advance, so that the next
-   * recovery finds the data that the current flush has not yet saved in auxiliary files, such as aborted transactions.
+   * Ends all waits, because the log is closed or offline. The recovery point does not advance, because the current
+   * flush has not yet saved its auxiliary files. The next recovery then finds their data, such as aborted transactions,
+   * in the log.
    */
   stop(): void {
     this.#isStopped = true;
@@ -173,25 +174,26 @@ export class LogFlusher {
   async #run(): Promise<void> {
     let isSynced = false;
     try {
-      // All callers of this turn of the loop share one sync.
+      // Waits a moment, so that all callers in this event loop turn share one sync.
       await Promise.resolve();
       if (this.#isStopped) return;
       const generation = this.#generation;
       const sealed = [...this.#sealed];
-      // Without waiting callers only rolled segments are synced.
+      // The active segment is synced only if a caller is waiting. Otherwise only rolled segments are synced.
       const active = this.#waiters.length > 0 ? this.#log.active : null;
       const endOffset = active === null ? sealed.at(-1)?.endOffset ?? 0 : this.#log.logEndOffset;
       await this.#context.latency.time(this.#syncSegments(sealed, active));
       isSynced = true;
-      // Records after a truncation may have been rewritten meanwhile: they need another sync.
+      // If the log was truncated during the sync, records may have been rewritten, and they need another sync.
       if (generation !== this.#generation) return;
       this.#onDurable(endOffset);
       await this.#saveCompanions(sealed);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // Files that were removed during this round are not part of the next one.
+      // Ignores errors about files that were removed during this round. The next round does not include them.
       if (isAboutRemoved(error)) return;
-      // A failed sync may have dropped records; a sync that could not open its file never began.
+      // A failed sync may have dropped records, so it cannot be retried. A sync that could not open its file never
+      // began, so a retry is safe.
       if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
@@ -256,7 +258,7 @@ export class LogFlusher {
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
       this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
-      // At startup, an inventory that lags the recovery point counts as stale.
+      // Saves the inventory first. At startup, an inventory that is behind the recovery point counts as stale.
       if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.saveInventory();
       if (this.#isStopped) return;
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));

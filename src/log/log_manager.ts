@@ -125,16 +125,17 @@ export class LogManager {
   }
 
   /**
-   * The epoch of the last broker that used all these directories, if all its written data is present: it closed them
-   * cleanly (KIP-966), or was killed while the operating system kept running. Otherwise -1.
+   * The epoch of the last broker that used all these directories, provided that all data that it wrote is present;
+   * otherwise -1. The data is present if the broker closed the directories cleanly (KIP-966), or was killed while the
+   * operating system kept running.
    */
   get previousBrokerEpoch(): number {
     return this.#startup.previousBrokerEpoch;
   }
 
   /**
-   * Records the epoch of the broker that uses the directories, for {@link previousBrokerEpoch} after a kill.
-   * Directories with unchecked logs must wait: the next process must not treat them as complete.
+   * Records the epoch of the broker that uses the directories, for {@link previousBrokerEpoch} after a kill. For
+   * directories with unchecked logs this is delayed, because the next process must not treat them as complete.
    */
   noteBrokerEpoch(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
@@ -155,7 +156,8 @@ export class LogManager {
         directory.writeRunningMarker(brokerEpoch);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
-        // Without the marker the next process cannot prove that it has everything. Nothing else is lost.
+        // Only reports the error. Without the marker, the next process cannot prove that it has all data, but nothing
+        // else is lost.
         this.context.report({ kind: "offline", log: error.path, message: error.message });
       }
     }
@@ -166,7 +168,7 @@ export class LogManager {
     return [...this.#logs.failed].map(({ path }) => path);
   }
 
-  /** The failed directories, and those with a single log that cannot be used. */
+  /** The failed directories, and the directories in which an individual log is unusable. */
   get directoriesWithFailures(): ReadonlySet<string> {
     return new Set([...this.failedDirectories, ...this.#logs.directoriesOfOffline()]);
   }
@@ -195,9 +197,9 @@ export class LogManager {
   }
 
   /**
-   * The log of a partition, created if missing. Throws DiskError. The topic id is written in the background, also for a
-   * log that lost it in a crash: without the id, the log could be mistaken for the log of the next topic with the same
-   * name.
+   * Returns the log of a partition, and creates it if it is missing. Throws DiskError. The topic id is written in the
+   * background, also for an existing log that lost its id in a crash. Without the id, the log could be mistaken for the
+   * log of a later topic with the same name.
    */
   getOrCreate(topic: string, partition: number, options: { topicId: Uuid; config: LogConfig }): PartitionLog {
     const existing = this.get(topic, partition);
@@ -226,7 +228,8 @@ export class LogManager {
       isRepairable: true,
     });
     this.#logs.adopt(log, directory, disk);
-    // Its directory may have been removed before any checkpoint named it.
+    // During startup the end of a new log is not proven: an earlier directory may have been removed before any
+    // checkpoint listed it.
     log.integrity.isEndProven = this.#hasStarted;
     if (vanished !== undefined) {
       for (const each of this.directories) each.vanished.delete(name);
@@ -235,7 +238,7 @@ export class LogManager {
       void scheduler.forLog(log, () => log.saveInventory());
     }
     this.#newTopicIds.get(directory)!.save(log);
-    // The checkpoint entries of other logs that are created together with this one are written at the same time.
+    // Yields first, so that logs that are created together share one write of the checkpoint files.
     if (isNamesake) {
       void scheduler.forLog(log, () => this.context.timers.yield().then(() => directory.endNamesake(log)));
     }
@@ -260,7 +263,10 @@ export class LogManager {
     return preferred !== undefined && usable.includes(preferred) ? preferred : directory;
   }
 
-  /** Every replica that the node had at its start now has a log, so the vanished directories belonged to no replica. */
+  /**
+   * Called when every replica that the node had at its start has a log. Any remaining vanished directories belonged to
+   * no replica, and are forgotten.
+   */
   onStarted(): void {
     this.#hasStarted = true;
     for (const { vanished } of this.directories) vanished.clear();
@@ -286,8 +292,8 @@ export class LogManager {
   }
 
   /**
-   * Deletes a partition's log: its directory is renamed at once, so that the partition may be created again, and
-   * removed after `file.delete.delay.ms`. Does nothing when there is none. Throws DiskError.
+   * Deletes a partition's log. Its directory is renamed at once, so that the partition can be created again, and is
+   * removed after `file.delete.delay.ms`. Does nothing if there is no such log. Throws DiskError.
    */
   delete(topic: string, partition: number): void {
     if (this.unchecked.delete(partitionDirectoryName(topic, partition))) return;
@@ -314,8 +320,8 @@ export class LogManager {
   }
 
   /**
-   * Applies retention from now on. To be called once every log has the configuration of its topic: until then
-   * nothing is removed.
+   * Starts applying retention. Must be called only after every log has the configuration of its topic. Nothing is
+   * removed before this call.
    */
   startRetention(options: RetentionSettings = {}): void {
     this.retention.diskPercent = options.diskPercent ?? this.retention.diskPercent;
@@ -331,7 +337,7 @@ export class LogManager {
     this.#scheduler.every(() => this.compaction.backoffMs, () => this.compaction.run());
   }
 
-  /** Verifies closed segments from now on, all of them once in `intervalMs()`; 0 pauses that. */
+  /** Starts verifying closed segments, with one full pass per `intervalMs()`. An interval of 0 pauses scrubbing. */
   startScrubbing(intervalMs: () => number): void {
     const scheduler = this.#scheduler;
     this.#scrubbers = this.#present().map((directory) => new Scrubber(this.context, directory));

@@ -13,10 +13,11 @@ import type { ProducerState } from "./producers/producer_state.ts";
 import type { LogTail } from "./read/tail_cache.ts";
 
 /**
- * The objects that hold the state of a log. Only the parts that append to the log, truncate it or close it get them.
+ * The objects that hold the state of a log. They are passed only to the code that appends to the log, truncates it or
+ * closes it.
  */
 export interface LogParts {
-  /** The last is the active one, with its indexes in memory. */
+  /** The last segment is the active one; its indexes are in memory. */
   readonly segments: LogSegments;
   readonly epochs: LeaderEpochCache;
   readonly producers: ProducerState;
@@ -41,7 +42,9 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
   readonly recoveryPoint: number;
   /** The directory, or files in it, may have been created without a sync. */
   readonly namesMayBeLost: boolean;
-  /** The files on the disk describe the log as it is: closing it without an append has nothing to write. */
+  /**
+   * Whether the files on disk match the log's state. If so, a close has nothing to write unless there was an append.
+   */
   readonly clean: boolean;
   /** See {@link PartitionLog.isRepairable}. */
   readonly isRepairable: boolean;
@@ -53,8 +56,8 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
 /** The events of a log for its owner. */
 export interface LogHooks {
   /**
-   * Called before the log is truncated, after its recovery point, its high watermark and perhaps its log start offset
-   * have changed; must resolve when they are durable.
+   * Called before the log is truncated. At that point its recovery point, its high watermark and perhaps its log start
+   * offset have already changed. Must resolve when these offsets are durable.
    */
   readonly onCut: () => Promise<void>;
   /** Called when a disk error hits this log. */

@@ -10,7 +10,7 @@ export class LogState {
   logEndOffset: number;
   /** Everything below was compacted (`cleaner-offset-checkpoint`). */
   firstDirtyOffset: number;
-  /** Counts truncations, so that a running read notices one. */
+  /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   truncations = 0;
   /** False once the log was appended to or truncated since its auxiliary files were written. */
   clean: boolean;
@@ -29,7 +29,7 @@ export class LogState {
   get highWatermark(): number {
     return this.#highWatermark;
   }
-  /** An offset outside of the log counts as its start or its end. */
+  /** An offset outside the log is clamped to the log's start or end. */
   set highWatermark(offset: number) {
     this.#highWatermark = Math.min(Math.max(offset, this.logStartOffset), this.logEndOffset);
   }

@@ -29,7 +29,7 @@ export class LogTruncation {
   #isUnderWay = false;
   /** Resolves when the last truncation is complete. */
   #completed: Promise<void> = Promise.resolve();
-  /** Resolves when compaction has replaced segments or given up; null while it replaces none. */
+  /** Resolves when compaction has finished or abandoned its segment swap; null while no swap is in progress. */
   #swapUnderWay: Promise<void> | null = null;
 
   constructor(log: PartitionLog, parts: LogParts, onCut: LogHooks["onCut"]) {
@@ -52,7 +52,7 @@ export class LogTruncation {
   truncateTo(offset: number): Promise<void> {
     const { epochs, state } = this.#parts;
     if (offset >= state.logEndOffset) {
-      // The next leader may not know an epoch in which this node led and wrote nothing.
+      // Drops epochs in which this node was the leader but wrote nothing, because the next leader may not know them.
       epochs.truncateFromEnd(state.logEndOffset);
       return Promise.resolve();
     }
@@ -93,7 +93,8 @@ export class LogTruncation {
   async #carryOut(cut: Steps<void>): Promise<void> {
     try {
       await this.#parts.flusher.idle();
-      // After a crash, compaction must not restore records that are being truncated now.
+      // Waits for a running segment swap. Otherwise, after a crash, the swap could restore records that are being
+      // truncated now.
       await this.#swapUnderWay;
       await runSteps(cut, { loop: this.#log.context, what: "log: truncation" });
     } catch (error) {
@@ -111,15 +112,17 @@ export class LogTruncation {
     if (offset <= segments.first.baseOffset) return yield* this.#emptyAt(offset);
     const segment = segments.list[segments.indexOf(offset)]!;
     const indexes = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
-    // A batch that ends before `offset` stays, so that the offset after it becomes known.
+    // Starts the search at a batch that ends before `offset`. That batch stays, and its end gives the new end offset.
     const from = indexes.offsets.positionFor(offset - 1);
     const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
-    // The truncation point is unknown, and truncating earlier would remove acknowledged records.
+    // Reports damage instead of truncating. The truncation point is unknown, and truncating earlier would remove
+    // acknowledged records.
     if (point === null) {
       return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
-    // The batch that contains the log start offset is removed. The log is then empty, but offsets are not reused.
+    // The truncation removes the batch that contains the log start offset. The log then becomes empty at that offset,
+    // so that offsets are not reused.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
     // The records up to the cut are still part of the log, although this replica lacks some of them.
     const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
@@ -148,11 +151,11 @@ export class LogTruncation {
   *#startAt(offset: number, producers: Uint8Array): Steps<void> {
     const log = this.#log;
     const { segments, flusher } = this.#parts;
-    // This comes first, because no later recovery could reconstruct the earlier producers.
+    // Writes the producer snapshot first, because no later recovery could reconstruct the earlier producers.
     if (producers.length > 0) {
       yield log.context.disk.writeFileAtomic(offsetPath(log.directory, offset, SNAPSHOT_SUFFIX), producers);
     }
-    // Once the log start offset is saved, recovery from a crash during this operation ends at the same offset.
+    // Saves the log start offset first. If this operation then crashes, recovery still ends at the same offset.
     yield this.#begin(Math.min(offset, segments.first.baseOffset), { logStartOffset: offset });
     segments.remove(segments.list.toReversed(), log.config.fileDeleteDelayMs);
     const snapshots = snapshotsIn(log.context, log.directory);
@@ -165,8 +168,8 @@ export class LogTruncation {
   }
 
   /**
-   * Removes everything from memory that refers to offsets from `endOffset` on, and sets the log start offset if one is
-   * given. Resolves once recovery from a crash would give the truncated log.
+   * Removes all in-memory state for offsets from `endOffset` on, and sets the log start offset if one is given.
+   * Resolves once a crash recovery would produce the truncated log.
    */
   async #begin(
     endOffset: number,
@@ -183,13 +186,14 @@ export class LogTruncation {
     state.highWatermark = Math.min(state.highWatermark, endOffset);
     state.firstDirtyOffset = Math.min(state.firstDirtyOffset, endOffset);
     this.#log.integrity.onTruncated(endOffset, expectedEnd);
-    // A flush round that began earlier may still write data that belongs to the truncated records.
+    // Waits for the flusher, because a round that began earlier may still write data that belongs to the truncated
+    // records.
     await flusher.idle();
     await this.#onCut();
     await this.#log.saveInventory();
   }
 
-  /** Ends the log at `endOffset`, durably: a crash must not bring back the old records beside their replacements. */
+  /** Durably ends the log at `endOffset`. A crash must not bring back the old records next to their replacements. */
   *#endAt(endOffset: number): Steps<void> {
     const { state, segments, producers, epochs } = this.#parts;
     state.logEndOffset = endOffset;
@@ -227,7 +231,7 @@ function* findCut(
       return true;
     },
   });
-  // Only a damaged header can mean that the batch of an index entry does not remain.
+  // The batch that the index entry points to must remain. If it does not, its header is damaged.
   const isSound = result.fault === null && (nextOffset !== null || from === 0);
   return isSound ? { position: result.end, nextOffset } : null;
 }

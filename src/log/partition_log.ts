@@ -58,14 +58,19 @@ export class PartitionLog {
    */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
-  /** Whether reads skip a batch with wrong offsets where records are missing, because no repair will follow. */
+  /**
+   * Whether reads skip a batch with wrong offsets even if that leaves records missing. Set when no repair will follow.
+   */
   readsPastGaps = false;
   /**
    * With remote storage: the offset up to which segments are copied to the store, so that retention may remove them
    * locally.
    */
   copiedTo = 0;
-  /** If set, retention calls it instead of {@link expireTo}: the store is asked first whether it still has the copies. */
+  /**
+   * If set, retention calls this function instead of {@link expireTo}. The function first checks that the store still
+   * has the copies.
+   */
   giveUpCopied: ((offset: number) => void) | null = null;
   /** Segments end at this size even when `segment.bytes` allows more. */
   segmentBytesLimit = Infinity;
@@ -164,7 +169,7 @@ export class PartitionLog {
   get sizeBytes(): number {
     return this.#parts.segments.sizeBytes;
   }
-  /** The exclusive end offset of a segment: none of its batches reaches it. */
+  /** The exclusive end offset of a segment. All its batches end below this offset. */
   endOf(segment: Segment): number {
     return this.#parts.segments.after(segment)?.baseOffset ?? this.logEndOffset;
   }
@@ -172,7 +177,7 @@ export class PartitionLog {
   get offline(): DiskError | null {
     return this.#offline;
   }
-  /** The place and kind of the damage that was found last; null when none is known, or all is repaired. */
+  /** The location and kind of the most recently found damage; null if no damage is known or all damage is repaired. */
   get damage(): string | null {
     if (!this.isRepairable) return this.#damage;
     return this.integrity.needsRepair ? this.#damage ?? "its repair is not finished" : null;
@@ -204,7 +209,7 @@ export class PartitionLog {
   get mustFlushForAck(): boolean {
     return this.#config.flushMessages === 1;
   }
-  /** The offset below which all records are replicated, as the broker says; after a start, the saved one. */
+  /** The offset below which all records are replicated. The broker sets it; after a start it has the saved value. */
   get highWatermark(): number {
     return this.#state.highWatermark;
   }
@@ -217,8 +222,8 @@ export class PartitionLog {
   }
 
   /**
-   * The transaction state that {@link append} needs for a client's batch whose coordinator must be asked first; null
-   * when its transaction is already open here.
+   * Starts the verification of a client's transactional batch with its coordinator, and returns the state that
+   * {@link append} needs afterwards. Returns null if the transaction is already open here.
    */
   startVerification(
     producerId: Long,
@@ -242,14 +247,14 @@ export class PartitionLog {
 
   /**
    * Appends batches that a leader has written, with their offsets and epochs unchanged. Batches that the log already
-   * holds are rejected as "unexpected-offset", not skipped. One fetch may span more than one of the leader's segments;
-   * it all goes into one segment here.
+   * holds are rejected as "unexpected-offset", not skipped. All batches of one fetch go into one segment here, even if
+   * they span several segments on the leader.
    */
   appendAsFollower(records: Uint8Array): AppendResult {
     return this.#appender.appendAsFollower(records);
   }
 
-  /** Rolls the active segment if it holds records and has the age of `segment.ms`, although nothing is appended. */
+  /** Rolls the active segment if it holds records and is older than `segment.ms`, without waiting for an append. */
   rollIfOld(): void {
     this.#appender.rollIfOld();
   }
@@ -259,7 +264,9 @@ export class PartitionLog {
     this.#appender.roll();
   }
 
-  /** Reads whole batches of at most `maxBytes`, from the one that holds `fetchOffset` on, within one segment. */
+  /**
+   * Reads whole batches from one segment, up to `maxBytes` in total, starting with the batch that holds `fetchOffset`.
+   */
   read(fetchOffset: number, maxBytes: number, options: ReadOptions): LogRead {
     this.context.activity.operations++;
     return readLog(this, fetchOffset, maxBytes, options);
@@ -284,7 +291,9 @@ export class PartitionLog {
     this.#hooks.onFailed(error);
   }
 
-  /** Like {@link fail}, because of an error of another log on the same disk, which is reported once for all. */
+  /**
+   * Like {@link fail}, but for an error of another log on the same disk. That error is reported only once for all logs.
+   */
   takeOffline(error: DiskError): void {
     if (this.#offline !== null || this.#closed) return;
     this.#offline = error;
@@ -306,7 +315,7 @@ export class PartitionLog {
     this.reportDamage(what);
   }
 
-  /** Notes that the log had records up to `offset`. Does nothing when it reaches that far. */
+  /** Records that the log once had records up to `offset`. Does nothing if the log still reaches that offset. */
   expectEnd(offset: number): void {
     if (offset <= this.logEndOffset) return;
     this.integrity.expectedEnd = Math.max(this.integrity.expectedEnd, offset);
@@ -331,8 +340,8 @@ export class PartitionLog {
   }
 
   /**
-   * Advances the log end offset, and leaves the skipped offsets to a repair; `epochs` come from a log that has these
-   * offsets. Nothing may be appended until it resolves. Throws DiskError.
+   * Advances the log end offset; a repair fills in the skipped offsets later. `epochs` come from a log that has these
+   * offsets. Nothing may be appended until the promise resolves. Throws DiskError.
    */
   async skipTo(offset: number, epochs: readonly EpochEntry[]): Promise<void> {
     const state = this.#state;
@@ -370,7 +379,7 @@ export class PartitionLog {
     this.#parts.epochs.truncateFromStart(offset);
   }
 
-  /** Ends a repair that has left no range unreadable. Nothing may be appended until it resolves. */
+  /** Finishes a repair after which all ranges are readable. Nothing may be appended until the promise resolves. */
   finishRepair(): Promise<void> {
     return this.#truncation.rebuildState();
   }
@@ -390,7 +399,7 @@ export class PartitionLog {
     return this.flushedTo(this.logEndOffset);
   }
 
-  /** Resolves true when everything below `offset` survives a crash; false when that will not happen any more. */
+  /** Resolves to true once everything below `offset` is durable, or to false if it can no longer become durable. */
   flushedTo(offset: number): Promise<boolean> {
     if (this.#offline !== null || this.#closed) return Promise.resolve(offset <= this.flushedOffset);
     return this.#parts.flusher.flushedTo(offset);
@@ -413,8 +422,8 @@ export class PartitionLog {
   }
 
   /**
-   * Replaces `log` with this copy, which has all its batches, and takes over its name and the state that is not in
-   * the batches.
+   * Replaces `log` with this complete copy of it. The copy takes over the log's name and all state that is not stored
+   * in the batches.
    */
   succeed(log: PartitionLog): void {
     assert(this.logEndOffset === log.logEndOffset, "a log succeeds another when it has everything");
@@ -442,16 +451,16 @@ export class PartitionLog {
   }
 
   /**
-   * Truncates the log at `offset`, or before the batch that contains it. Resolves when a crash can bring back neither
-   * the removed records nor their metadata.
+   * Truncates the log at `offset`, or before the batch that contains it. Resolves when the truncation is durable, so
+   * that a crash cannot bring back the removed records or their metadata.
    */
   truncateTo(offset: number): Promise<void> {
     return this.#truncation.truncateTo(offset);
   }
 
   /**
-   * Removes everything and restarts at `offset`, for a follower whose next offset its leader has deleted. `producers`
-   * is the snapshot of the earlier producers; empty for none.
+   * Removes everything and restarts the log at `offset`. A follower needs this when the leader has already deleted the
+   * follower's next offset. `producers` is a snapshot of the earlier producers, or empty if there are none.
    */
   truncateFullyAndStartAt(offset: number, producers: Uint8Array = new Uint8Array(0)): Promise<void> {
     return this.#truncation.truncateFullyAndStartAt(offset, producers);
@@ -487,7 +496,7 @@ export class PartitionLog {
       if (offset > this.active.baseOffset) this.roll();
     } catch (error) {
       refuseFailure(this, error);
-      // Removing the earlier segments makes room for the next segment.
+      // The roll failed. Removes only the earlier segments, which frees space for a new segment.
       end = this.active.baseOffset;
     }
     this.raiseLogStartOffset(end, { deleteDelayMs });
@@ -495,8 +504,8 @@ export class PartitionLog {
   }
 
   /**
-   * Raises the log start offset (DeleteRecords, retention); segments that end before it are removed soon, their files
-   * after `file.delete.delay.ms` by default.
+   * Raises the log start offset (DeleteRecords, retention). Segments that end before the new offset are removed soon.
+   * By default their files are deleted after `file.delete.delay.ms`.
    */
   raiseLogStartOffset(offset: number, options: { readonly deleteDelayMs?: number } = {}): void {
     const target = Math.min(offset, this.logEndOffset);
@@ -518,7 +527,8 @@ export class PartitionLog {
 
   /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
-    // The runner measures time only after the first yield, and a few segments fill a turn.
+    // Yields first, because the runner starts to measure time only after the first yield. Removing a few segments
+    // already takes a whole turn.
     yield;
     try {
       for (const _ of this.#parts.segments.removeBefore(() => this.logStartOffset, deleteDelayMs)) {
@@ -541,7 +551,10 @@ export class PartitionLog {
     await this.#savingTopicId.finally(() => this.#savingTopicId = null);
   }
 
-  /** Flushes, writes the files that a start without recovery needs, and closes. False when that was not possible. */
+  /**
+   * Flushes the log, writes the files that let the next start skip recovery, and closes the log. Returns false if that
+   * failed.
+   */
   async close(): Promise<boolean> {
     // During a truncation the log may have no segment at all.
     await this.#truncation.completed;

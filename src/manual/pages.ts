@@ -1,4 +1,6 @@
-/** The pages of the manual. A text is loaded when somebody reads it, so that no other command pays for it. */
+/**
+ * The pages of the manual. A page's text is loaded only when it is read, so that other commands are not slowed down.
+ */
 
 import type { Block } from "./markdown.ts";
 

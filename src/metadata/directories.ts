@@ -24,8 +24,8 @@ export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolea
 }
 
 /**
- * The directory for a new replica: the only one of its broker, or unassigned so that the broker chooses among
- * several.
+ * The directory for a new replica. If the broker has only one directory, returns it. Otherwise returns "unassigned", so
+ * that the broker chooses.
  */
 export function directoryFor(broker: BrokerImage | undefined): Uuid {
   const usable = broker?.logDirs.filter((id) => !broker.cordonedLogDirs.includes(id)) ?? [];

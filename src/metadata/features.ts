@@ -61,8 +61,8 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
 ]);
 
 /**
- * Features that are hidden from clients: nodes support them, so that Kafka's directories can be taken over, but do
- * not serve them yet.
+ * Features that are hidden from clients because they are not served yet. Nodes still accept them, so that they can take
+ * over Kafka's data directories.
  */
 export const UNSERVED_FEATURES: ReadonlySet<string> = new Set([STREAMS_VERSION]);
 
@@ -84,7 +84,7 @@ export function isLossyDowngrade(from: number, to: number): boolean {
   return FORMAT_CHANGES.some((level) => level > to && level <= from);
 }
 
-/** The metadata.version that a level of a feature needs (only one does in Kafka 4.4). */
+/** The metadata.version that a feature level requires. In Kafka 4.4, only one feature has such a requirement. */
 export function requiredMetadataVersion(feature: string, level: number): number {
   return feature === ELIGIBLE_LEADER_REPLICAS_VERSION && level >= 1 ? MetadataVersion.V4_0_IV1 : 0;
 }

@@ -24,7 +24,7 @@ export interface EndpointImage {
 /** A registered broker (KIP-631). */
 export interface BrokerImage {
   readonly id: NodeId;
-  /** The offset of its registration record, so each registration has another epoch. */
+  /** The offset of the broker's registration record, so each registration has a different epoch. */
   readonly epoch: number;
   /** A random id of the broker's process. */
   readonly incarnationId: Uuid;
@@ -38,15 +38,20 @@ export interface BrokerImage {
   readonly logDirs: readonly Uuid[];
   /** Directories that get no new replicas (KIP-1066). */
   readonly cordonedLogDirs: readonly Uuid[];
-  /** Directories whose disk is nearly full: their replicas lead, and are in sync, only when there are no others. */
+  /**
+   * Directories whose disk is nearly full. Their replicas are leaders or ISR members only if no other replica is
+   * available.
+   */
   readonly fullLogDirs: readonly Uuid[];
   /**
-   * The epoch of an earlier process, if this process has proved that it has all records of that process. This process
-   * may exit before it learns its own epoch; its successor then presents the same earlier epoch. -1 for none, and once
-   * the broker was unfenced.
+   * The epoch of an earlier process of this broker, if the current process has proved that it has all of that process's
+   * records. If the current process exits before it learns its own epoch, its successor presents the same earlier
+   * epoch. -1 if there is none, and after the broker is unfenced.
    */
   readonly inheritedEpoch: number;
-  /** The same for all brokers on one machine, whatever their addresses; empty when unknown. */
+  /**
+   * Identifies the machine. All brokers on one machine have the same value, whatever their addresses; empty if unknown.
+   */
   readonly machine: string;
 }
 
@@ -144,7 +149,7 @@ export interface MetadataImage {
   /** The offset of the last record in this image; -1 for none. */
   readonly offset: Offset;
   readonly epoch: LeaderEpoch;
-  /** The timestamp of its batch, in Unix milliseconds. */
+  /** The timestamp of the last record's batch, in Unix milliseconds. */
   readonly timestampMs: number;
   /** Finalized feature levels (KIP-584). */
   readonly features: ReadonlyMap<string, number>;

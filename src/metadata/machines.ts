@@ -22,8 +22,8 @@ export interface Neighbourhood {
 }
 
 /**
- * How many replicas an internal topic can have on these brokers: one per broker, or one per machine if each core has a
- * broker, because the brokers of one machine fail together.
+ * The highest replication factor of an internal topic on these brokers. Normally each broker can hold a replica. With
+ * one broker per core, only each machine counts, because the brokers of one machine fail together.
  */
 export function replicaPlaces(brokers: readonly BrokerImage[], configs: Neighbourhood): number {
   if (configs["broker.cores"] === "1") return brokers.length;

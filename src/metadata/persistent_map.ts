@@ -6,7 +6,7 @@
 
 const BITS = 5;
 const MASK = 31;
-/** Below this depth no bits of the hash are left, and entries share one node. */
+/** Beyond this shift the hash has no bits left, so colliding entries share one node. */
 const MAX_SHIFT = 30;
 
 type Key = string | number;
@@ -207,7 +207,7 @@ function put<K extends Key, V>(
   return mine;
 }
 
-/** A node for two entries that met in one slot. */
+/** Creates a node for two entries that collide in one slot. */
 function split<K extends Key, V>(
   first: Entry<K, V>,
   second: Entry<K, V>,
@@ -237,7 +237,10 @@ function remove<K extends Key, V>(
   return mine;
 }
 
-/** The content of a slot without `key`: null when nothing is left, and a single entry without a node around it. */
+/**
+ * Returns the content of a slot after removing `key`. Returns null if nothing is left. A single remaining entry is
+ * returned directly, not wrapped in a node.
+ */
 function without<K extends Key, V>(
   slot: Slot<K, V>,
   key: K,

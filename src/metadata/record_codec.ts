@@ -100,7 +100,7 @@ function copyBytes(data: Record<string, unknown>): void {
   }
 }
 
-/** The record as a replay of the log will read it. */
+/** Returns the record in the form that a replay of the log will decode. */
 export function normalizeMetadataRecord(draft: MetadataRecordDraft, metadataVersion: number): MetadataRecord {
   const record = decodeMetadataRecord(encodeMetadataRecord(draft, metadataVersion));
   assert(record.type === draft.type, "a metadata record decodes as what it was encoded from");
@@ -122,7 +122,8 @@ function recordVersion(record: MetadataRecordDraft, metadataVersion: number): nu
       if (metadataVersion >= MetadataVersion.V4_0_IV1) return 2;
       return metadataVersion >= MetadataVersion.V3_7_IV2 ? 1 : 0;
     case "BrokerRegistrationChangeRecord":
-      // The lowest version that its content allows, because higher ones need a higher feature level.
+      // Uses the lowest version that can hold the record's content, because higher versions need a higher feature
+      // level.
       if ((record.data.cordonedLogDirs ?? null) !== null) return 3;
       if (record.data.logDirs !== undefined && record.data.logDirs.length > 0) return 2;
       return (record.data.inControlledShutdown ?? 0) !== 0 ? 1 : 0;

@@ -1,7 +1,7 @@
 /**
- * Nodes that an operator has permanently removed from the cluster. Their processes may restart with the machine or its
- * service, but must not join without an explicit request. The metadata log stores the removal as a config of the node,
- * because Kafka keeps unknown configs.
+ * Nodes that an operator has permanently removed from the cluster. Such a node may be restarted by a reboot or by its
+ * service, but it must not rejoin without an explicit request. The metadata log stores the removal as a config of the
+ * node, because Kafka keeps unknown configs.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
@@ -18,7 +18,7 @@ export function keepOut(id: number): MetadataRecordDraft {
   return removal(id, "true");
 }
 
-/** The records that admit a node again; none when it is not excluded. */
+/** The records that readmit a removed node; empty if the node was not removed. */
 export function letIn(image: MetadataImage, id: number): MetadataRecordDraft[] {
   return isRemoved(image, id) ? [removal(id, null)] : [];
 }

@@ -1,7 +1,7 @@
 /**
- * Every metric is a row: its name by the conventions of Prometheus, what it counts, what Kafka calls it over JMX, and the
- * function that reads it from a sample. The page, the documentation and the checks of dashboards and alerts are made from
- * this table.
+ * The table of all metrics. Each row has the Prometheus name, a description, Kafka's JMX name, and the function that
+ * reads the value from a sample. The metrics page, the documentation and the checks of dashboards and alerts are
+ * generated from this table.
  */
 
 import type {

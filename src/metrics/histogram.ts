@@ -1,6 +1,6 @@
 /**
- * A histogram of durations: one counter a bucket, so that recording takes some nanoseconds, and percentiles of any
- * period follow from the counts before and after it.
+ * A histogram of durations, with one counter per bucket. Recording takes only nanoseconds. The percentiles of any
+ * period can be computed from the counts at its start and end.
  */
 
 /** The upper bounds of the latency buckets, in milliseconds; one more bucket holds all longer durations. */

@@ -16,7 +16,7 @@ export class PartitionTotals {
   /** Partitions with missing records. */
   readonly damaged: PartitionSample[] = [];
   reassigning = 0;
-  /** The most records that any replica is behind its leader. */
+  /** The largest lag of any replica behind its leader, in records. */
   maxLag = 0;
   waitingFetches = 0;
   /** Partitions with a transaction that has been open for longer than the allowed maximum. */

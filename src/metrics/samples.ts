@@ -52,7 +52,7 @@ export interface NodeSample {
   readonly version: string;
   readonly roles: readonly string[];
   readonly checks: readonly { readonly name: string; readonly status: string }[];
-  /** How many partitions have no metrics of their own, because there would be too many metrics. */
+  /** The number of partitions whose own metrics are omitted to limit the number of metrics. */
   readonly leftOutPartitions: number;
   readonly leftOutGroupPartitions: number;
 }
@@ -88,7 +88,9 @@ export interface PartitionSample {
   readonly isReassigning: boolean;
   /** Whether its log cannot be used. */
   readonly isOffline: boolean;
-  /** The missing offset ranges, with `to` exclusive: lost when no copy exists, otherwise waiting for a repair. */
+  /**
+   * The missing offset ranges, with `to` exclusive. A range is lost if no copy exists; otherwise it waits for a repair.
+   */
   readonly damage: readonly { readonly from: number; readonly to: number; readonly isLost: boolean }[];
   readonly logStartOffset: number;
   readonly highWatermark: number;

@@ -86,7 +86,7 @@ export class MetricsText {
     }
   }
 
-  /** A line of the metric that was begun; `labels` as {@link labelsText} makes them. */
+  /** Adds a line to the current metric. `labels` comes from {@link labelsText}. */
   line(labels: string, value: number): void {
     this.#text += `${this.#name}${labels} ${value}\n`;
   }

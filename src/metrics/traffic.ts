@@ -53,7 +53,7 @@ export class BrokerCounters {
     traffic.recordsIn += records;
   }
 
-  /** An append was refused; `partition` is undefined when it is not led here. */
+  /** Counts a rejected append. `partition` is undefined if this broker is not its leader. */
   onRefusedAppend(partition: Traffic | undefined): void {
     this.traffic.produceRequests++;
     this.traffic.failedProduceRequests++;
@@ -62,7 +62,7 @@ export class BrokerCounters {
     partition.failedProduceRequests++;
   }
 
-  /** A part of a Fetch is answered; `partition` is undefined when it is not here. */
+  /** Counts one partition of a Fetch response. `partition` is undefined if this broker does not have it. */
   onRead(partition: Traffic | undefined, delivery: Delivery): void {
     countRead(this.traffic, delivery);
     if (partition !== undefined) countRead(partition, delivery);

@@ -55,7 +55,7 @@ export async function applyAtStart(
 /** Other nodes may still be starting, or may be applying the same file right now. */
 function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
-  // A subject that another node is just registering lacks its settings, or some of its history.
+  // While another node is registering a subject, the subject may still lack its settings or part of its history.
   if (cause instanceof RegistryError) return !isSingleNode && cause.code !== INVALID_SCHEMA;
   const code = cause instanceof BrokerError ? cause.code : null;
   if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {

@@ -23,7 +23,7 @@ export interface BrokerPlace {
   readonly directories: NodeDirectories;
   readonly metas: NodeMetas;
   readonly listeners: ClientListeners;
-  /** Whether it may join although it was removed earlier. */
+  /** Whether the broker may join even if it was removed from the cluster earlier. */
   readonly joins: boolean;
 }
 

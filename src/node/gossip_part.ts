@@ -1,7 +1,7 @@
 /**
- * The gossip of a node over UDP, on the port number of the listener between brokers, or of the controller listener on
- * a node that is only a controller. The other nodes and their addresses come from the metadata. Each datagram ends
- * with an HMAC that only nodes of this cluster can compute; others are counted and dropped.
+ * The gossip of a node over UDP. It uses the port number of the inter-broker listener, or of the controller listener on
+ * a controller-only node. The other nodes and their addresses come from the metadata. Each datagram ends with an HMAC
+ * that only nodes of this cluster can compute. Datagrams without a valid HMAC are counted and dropped.
  */
 
 import { createHmac, timingSafeEqual } from "node:crypto";
@@ -28,8 +28,9 @@ import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 const CODE_BYTES = 16;
 
 /**
- * How long a node declared dead counts as unreachable, in milliseconds. If its TCP connections still work after that,
- * it has only lost its datagrams, perhaps to a new firewall. It then gets the same timeouts as without gossip.
+ * How long a node counts as unreachable after gossip declares it dead, in milliseconds. If its TCP connections still
+ * work after that, only its UDP traffic is lost, perhaps because of a new firewall. The node then gets the same
+ * timeouts as without gossip.
  */
 const DEATH_VALID_MS = 10_000;
 
@@ -40,7 +41,7 @@ interface Peer {
   readonly incarnationId: Uuid;
 }
 
-/** Starts a node's gossip; null where it is off. */
+/** Starts a node's gossip; returns null if gossip is disabled. */
 export function startGossip(
   context: NodeContext,
   node: {
@@ -94,7 +95,8 @@ export class GossipPart {
     this.#place = place;
     this.#gossip = new Gossip({
       localId: place.id,
-      // Higher than in the previous process, unless the clock was set back; in that case other nodes correct it.
+      // The wall clock makes the incarnation higher than that of the previous process. If the clock was set back, other
+      // nodes correct the incarnation.
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
       ...DEFAULT_TIMES,
@@ -128,7 +130,7 @@ export class GossipPart {
     peers.delete(id);
     this.#peers = peers;
     if (peers.size > 0 && this.#socket === null) void this.#open();
-    // A restarted node may no longer be reachable over UDP.
+    // Forgets the state of restarted nodes, because they may no longer be reachable over UDP.
     const kept = [...peers].filter(([id, peer]) => isSame(before.get(id) ?? peer, peer)).map(([id]) => id);
     for (const id of this.#deadMs.keys()) if (!kept.includes(id)) this.#deadMs.delete(id);
     if (kept.length < peers.size) this.#setMembers(kept);
@@ -148,7 +150,7 @@ export class GossipPart {
       const socket = await datagrams.open(this.#place.address, (bytes) => this.#onDatagram(bytes));
       if (this.#isStopped) return socket.close();
       this.#socket = socket;
-      // Earlier messages have reached nobody.
+      // Resets the members, because earlier messages did not reach any node.
       this.#setMembers([]);
       this.#setMembers([...this.#peers.keys()]);
     } catch (error) {
@@ -234,7 +236,7 @@ function isSame(one: Peer, other: Peer): boolean {
   return one.address.host === host && one.address.port === port && one.incarnationId === incarnationId;
 }
 
-/** The gossip addresses of all nodes. A combined node uses that of its broker. */
+/** The gossip addresses of all nodes. A combined node uses its broker's address. */
 function peersOf(image: MetadataImage, listener: string): Map<NodeId, Peer> {
   const peers = new Map<NodeId, Peer>();
   const nodes = [...image.controllers.values(), ...image.brokers.values()];

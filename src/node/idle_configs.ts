@@ -14,7 +14,7 @@ function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): st
   const isIdle = ([name, text]: [string, string]) => {
     const definition: Definition | undefined = definitionIn(brokerTable, baseName(name));
     if (definition === undefined) return false;
-    // Configs that all listeners share are never read with a listener prefix.
+    // A config that all listeners share has no effect with a listener prefix.
     if (name.startsWith("listener.name.") && !isPerListener(baseName(name))) return true;
     if (definition.acts === true) return false;
     const fallback = formatValue(definition.type, config.defaultOf(baseName(name) as BrokerConfigName));

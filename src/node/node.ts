@@ -79,7 +79,7 @@ export class Node {
   readonly addresses: ReadonlyMap<string, Address>;
   /** Where other nodes reach this node's controller; null on a node that is only a broker. */
   readonly controllerAddress: Address | null;
-  /** Where health, metrics, REST and dashboard are; null when they are off. */
+  /** The address that serves health, metrics, REST and the dashboard; null if HTTP is disabled. */
   readonly httpAddress: Address | null;
   /** The addresses of the dedicated schema registry listeners. */
   readonly registryAddresses: readonly Address[];
@@ -98,9 +98,9 @@ export class Node {
   }
 
   /**
-   * Starts a node; resolves when clients can produce and consume, or, on a node that is only a controller, when it
-   * takes part in the quorum. Throws `UsageError`, `UnreachableError`, `DiskError` or `NetworkError`, each with the
-   * cause, after it has stopped everything that it started.
+   * Starts a node. Resolves when clients can produce and consume, or when a controller-only node has joined the quorum.
+   * On failure, stops everything that it started and throws `UsageError`, `UnreachableError`, `DiskError` or
+   * `NetworkError`, each with the cause.
    */
   static async start(options: NodeOptions): Promise<Node> {
     const undo: Undo[] = [];
@@ -146,7 +146,8 @@ export class Node {
     const search = { ...platform, ...link, logger, brokers };
     const membership = await findMembership(options.config, directories.metadata, search);
     const { roles, joining, joins, existing } = membership;
-    // Validate them now: the controller reads them when it creates the cluster, which is too late to report errors.
+    // Validates the configs of the first users now. The controller reads them when it creates the cluster, which is too
+    // late to report errors.
     if (joining === null && existing === null) firstUserRecords(options.config, platform);
     const isBroker = roles.includes("broker");
 

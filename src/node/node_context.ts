@@ -90,7 +90,7 @@ export class NodeContext {
   readonly accounts: Accounts;
   readonly clients = new OwnClients(this);
   readonly schemas = new NodeSchemaRegistry(this);
-  /** Adds a function that runs if the start fails later; the last one runs first. */
+  /** Registers a cleanup function that runs if startup fails later. The functions run in reverse order. */
   readonly onFailure: (undo: Undo) => void;
 
   constructor(options: NodeOptions, tls: NodeTls, onFailure: (undo: Undo) => void) {

@@ -17,7 +17,7 @@ export function connectionsWithin({ openFilesLimit = 0 }: Pick<Disk, "openFilesL
 
 /** The fraction of the limit above which idle HTTP connections are closed. */
 const CROWDED_SHARE = 3 / 4;
-/** How many files are reserved for logs, and the largest fraction of the limit that this may be. */
+/** The number of file descriptors reserved for logs, capped at a fraction of the system's limit. */
 const RESERVED_FOR_LOGS = { files: 64, share: 1 / 16 };
 
 /** Reserves open files for logs, and returns whether HTTP must limit its connections because most files are in use. */

@@ -27,7 +27,7 @@ export class OwnClients {
     this.#context = context;
   }
 
-  /** Uses this node's broker, with the handlers of `handler table`, as the bootstrap server of these clients. */
+  /** Makes this node's broker the bootstrap server of these clients. `apis` are its request handlers. */
   useBroker(server: Server, apis: HandlerTable): void {
     this.#broker = { server, apis };
   }

@@ -30,7 +30,7 @@ import type { NodeId } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
 import { isRemoved } from "../metadata/removed_nodes.ts";
 
-/** The listener of a combined node's controller that only its own broker can reach. */
+/** The in-process controller listener of a combined node. Only the node's own broker can reach it. */
 const IN_PROCESS_LISTENER = "IN_PROCESS";
 /** How long the quorum may take to hand over leadership when the node stops, in milliseconds. */
 const HANDOVER_MS = 5_000;
@@ -43,9 +43,9 @@ export class PeerListener {
   readonly open: ConfiguredListener | null;
   /** Its bound address; null on a node without the controller role. */
   readonly address: Address | null;
-  /** Where this node's broker reaches this node's controller; null unless it has both. */
+  /** The address at which this node's broker reaches this node's controller; null unless the node has both roles. */
   readonly ownAddress: Address | null;
-  /** The port that the node chose itself; 0 when it is configured. */
+  /** The port that the node chose itself; 0 if the configs set the port. */
   readonly chosenPort: number;
   /** How the peers log in; null when they need not. */
   readonly login: ListenerLogin | null;
@@ -138,7 +138,9 @@ export class QuorumPart {
     return new QuorumPart({ member, listener, transport, gossipKeys, watch });
   }
 
-  /** The features for ApiVersions: those of the newest metadata, and the one in raft's own records. */
+  /**
+   * The features for ApiVersions: those of the newest metadata, plus `kraft.version`, which is in raft's own records.
+   */
   readonly features = (): Features => {
     const { image, kraftVersion } = this.member.quorum;
     const finalized = new Map(image.features);

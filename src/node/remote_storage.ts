@@ -31,7 +31,7 @@ export class RemoteStorage {
     return this.#cluster?.reportedTerms ?? null;
   }
 
-  /** Makes the part that moves the broker's segments. The broker stops it. */
+  /** Creates the tiering component, which moves the broker's segments to remote storage. The broker stops it. */
   tieringFor(broker: TieringServices): Tiering {
     const { times } = this.#parts;
     if (broker.config.get("remote.storage.read.only")) {

@@ -1,9 +1,9 @@
 /**
  * Plans which replicas to move so that every broker has its share, or so that a broker becomes empty. Pure and
  * deterministic: the same cluster gives the same plan, whatever the order of its lists. Each move takes one replica
- * from a fuller to an emptier broker, so that as few as possible move: a broker that joins n others gets 1/(n+1) of
- * the replicas, and no other broker gets any. The replicas of a partition are never spread worse over racks and hosts
- * than before, and their number stays.
+ * from a fuller to an emptier broker, so that as few replicas as possible move. A broker that joins n others gets
+ * 1/(n+1) of the replicas, and no other broker gets any. A plan never worsens a partition's spread over racks and
+ * hosts, and never changes its number of replicas.
  */
 
 import { finish } from "../core/work/steps.ts";
@@ -23,18 +23,21 @@ export interface BalanceBroker {
   readonly weight?: number;
 }
 
-/** A partition with its replicas, or with those that its reassignment will give it. */
+/** A partition with its replicas. During a reassignment, these are the target replicas. */
 export interface BalancePartition {
   readonly topic: string;
   readonly index: number;
   /**
-   * The preferred leader first. Replicas on brokers that are not in the list are replaced: those brokers are gone for
-   * good.
+   * The preferred leader is first. Replicas on brokers that are missing from the broker list are replaced, because
+   * those brokers are permanently gone.
    */
   readonly replicas: readonly number[];
-  /** The size of one replica, when it is known: then no broker stores far more than its share. */
+  /** The size of one replica, if known. With sizes, the plan ensures that no broker stores far more than its share. */
   readonly sizeBytes?: number;
-  /** The traffic of its leader, when it is known: then no broker has far more than its share. */
+  /**
+   * The traffic of the partition's leader, if known. With it, the plan ensures that no broker serves far more than its
+   * share.
+   */
   readonly bytesPerSecond?: number;
   /** The partition counts towards the load, but does not move. */
   readonly isFixed?: boolean;
@@ -86,7 +89,7 @@ export function* balanceSteps(
     evacuate(state, partition, (id) => state.isLeaving(id));
     yield;
   }
-  // Balancing can make a better spread possible; this repeats only a limited number of times.
+  // Balancing can make a better spread possible, so both steps are repeated, a limited number of times.
   yield* spreadAllOut(state);
   do yield* evenReplicas(state); while ((yield* spreadAllOut(state)) || evenVolume(state));
   if (options.balanceLeaders !== false) {
@@ -98,8 +101,8 @@ export function* balanceSteps(
 }
 
 /**
- * The moves that empty a broker, and no others. A partition stays when no other broker can take it, because each live
- * broker has a replica of it.
+ * Plans only the moves that empty a broker. A replica stays if every other live broker already has a replica of its
+ * partition.
  */
 export function planDrain(cluster: BalanceInput, brokerId: number): readonly PartitionMove[] {
   const brokers = cluster.brokers.map((broker) => broker.id === brokerId ? { ...broker, weight: 0 } : broker);
@@ -128,7 +131,7 @@ export function planGrowth(
   return movesOf(state);
 }
 
-/** No replica: the new one is added and replaces none. */
+/** Stands for the replaced replica when a new replica is only added. */
 const NO_REPLICA = -1;
 
 function movesOf(state: BalanceState): PartitionMove[] {
@@ -155,7 +158,7 @@ function evacuate(state: BalanceState, partition: PlannedPartition, mustGo: (id:
   }
 }
 
-/** Spreads replicas that share a rack or host without need; false when there are none. */
+/** Moves apart replicas that share a rack or host unnecessarily. Returns false if nothing was moved. */
 function* spreadAllOut(state: BalanceState): Generator<void, boolean> {
   let hasMoved = false;
   for (const partition of state.partitions) {
@@ -225,7 +228,7 @@ function moveOne(state: BalanceState, stuck: Set<number>): boolean {
     const to = byLoad[low]!;
     for (let high = count - 1; high > low; high--) {
       const from = byLoad[high]!;
-      // No improvement, and none for brokers with fewer replicas either.
+      // This move would not improve the balance, and neither would a move from a broker with fewer replicas.
       if (loadOf(from, from.replicas) <= loadOf(to, to.replicas + 1)) break;
       const pair = from.slot * count + to.slot;
       if (stuck.has(pair)) continue;

@@ -124,7 +124,7 @@ export class BalanceState {
     this.#count(partition, id, 1);
   }
 
-  /** The best replica to move from one broker to another, without a worse spread; null: there is none. */
+  /** The best replica to move from one broker to another without worsening the spread; null if there is none. */
   bestToMove(
     from: PlannedBroker,
     to: PlannedBroker,
@@ -142,7 +142,7 @@ export class BalanceState {
       if (this.#hosts.crowding(replicas, from.id, to.id) > 0) continue;
       const candidate = this.candidate(partition, from.id, to.id);
       const { topic, sizeBytes = 0 } = source;
-      // The partitions of a topic should also be on many brokers.
+      // Prefers moves that also spread a topic's partitions over many brokers.
       const gain = (from.byTopic.get(topic) ?? 0) - candidate.ofTopic;
       const misfit = Math.abs(sizeBytes - idealBytes);
       const isBetter = best === null || gain > best.gain || (gain === best.gain && misfit < best.misfit);
@@ -207,7 +207,9 @@ function planned({ id, weight = 1 }: BalanceBroker, slot: number): PlannedBroker
   return { id, slot, weight, ...counts, byTopic: new Map(), partitions: new Set() };
 }
 
-/** A fixed order that mixes the topics, so that the first few are a sample of all. */
+/**
+ * Sorts partitions into a deterministic order that mixes the topics, so that the first few are a representative sample.
+ */
 function shuffled(partitions: readonly PlannedPartition[]): PlannedPartition[] {
   const hashed = partitions.map((partition) => ({ partition, hash: hashOf(partition.source) }));
   return hashed.sort((left, right) => left.hash - right.hash).map(({ partition }) => partition);
@@ -247,8 +249,8 @@ class Domains {
   }
 
   /**
-   * How much worse the spread gets when a replica moves: half of the growth in the sum of squares of replicas per
-   * domain. 0: as well spread as before.
+   * How much a replica's move worsens the spread; 0 means no change. The measure is the sum of the squared replica
+   * counts per domain, and the result is half of its increase.
    */
   crowding(replicas: readonly number[], from: number, to: number): number {
     const left = this.#of(from);

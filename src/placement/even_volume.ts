@@ -1,13 +1,13 @@
 /**
- * Balances stored bytes and traffic, which counts of replicas do not show. Brokers swap replicas, so that each keeps
- * its number, and partitions swap leaders, which copies nothing. Only brokers that are clearly above their share are
- * relieved, because copying costs more than a small imbalance.
+ * Balances stored bytes and traffic, which replica counts do not reflect. Brokers swap replicas, so that their counts
+ * stay the same. Partitions swap leaders, which copies no data. Load is moved only off brokers that are clearly above
+ * their share, because copying costs more than a small imbalance.
  */
 
 import { partitionPoint, sum } from "../core/collections/lists.ts";
 import { type BalanceState, byName, type PlannedPartition } from "./balance_state.ts";
 
-/** How far a broker may be above its share, as a part of the share. */
+/** How far a broker may exceed its share, as a fraction of that share. */
 const TOLERANCE = 0.25;
 /** The least improvement of a swap, as a part of a share. */
 const MIN_GAIN = 0.05;
@@ -28,7 +28,10 @@ interface Weighed {
 type MayTrade = (given: PlannedPartition, taken: PlannedPartition, from: number, to: number) => boolean;
 
 const sizeOf: Measure = ({ source }) => source.sizeBytes ?? 0;
-/** All traffic goes through the leader. Leaders are chosen later, so each replica counts with its part. */
+/**
+ * All traffic goes through the leader, but leaders are chosen later. So the traffic is divided equally among the
+ * replicas.
+ */
 const shareOfTraffic: Measure = ({ source, replicas }) => (source.bytesPerSecond ?? 0) / replicas.length;
 const trafficOf: Measure = ({ source }) => source.bytesPerSecond ?? 0;
 
@@ -91,18 +94,18 @@ function isAsSpread(state: BalanceState, partition: PlannedPartition, from: numb
 
 interface LoadRules {
   readonly measure: Measure;
-  /** The partitions of each broker that count now, by its id. */
+  /** Returns the partitions that currently count towards each broker's load, by broker id. */
   readonly held: () => ReadonlyMap<number, readonly PlannedPartition[]>;
   readonly mayTrade: MayTrade;
   readonly swap: (given: PlannedPartition, taken: PlannedPartition, from: number, to: number) => void;
 }
 
-/** A broker with its partitions, the largest load first. */
+/** A broker with its partitions, which are sorted by descending load. */
 interface LoadedBroker {
   readonly id: number;
   readonly weight: number;
   weighed: Weighed[];
-  /** Relative to its weight. */
+  /** The broker's load, relative to its weight. */
   load: number;
 }
 

@@ -21,8 +21,8 @@ export interface PlacementBroker {
 export type RandomBelow = (bound: number) => number;
 
 /**
- * The replicas of each partition, the preferred leader first; or why that many cannot be placed. They are computed
- * one partition at a time, on demand, so that thousands need not be placed in one turn.
+ * The replicas of each partition, with the preferred leader first, or the reason why placement is impossible.
+ * Partitions are placed lazily, one at a time, so that thousands need not be placed in one turn.
  */
 export type Placement =
   | { readonly ok: true; readonly partitions: Iterable<readonly NodeId[]> }
@@ -72,7 +72,7 @@ function* placeAll(
   const leaders = idsOf(brokers, false).length;
   for (let placed = 0; placed < want.count; placed++) {
     const turn = placed % leaders;
-    // After a round of leaders the order changes, so that the same brokers do not always share partitions.
+    // Shuffles after each broker has been leader once, so that the same brokers do not always share partitions.
     if (turn === 0) {
       shuffle(racks, random);
       for (const { unfenced, fenced } of racks) for (const ids of [unfenced, fenced]) shuffle(ids, random);
@@ -96,7 +96,8 @@ function place(
   for (const kind of ["unfenced", "fenced"] as const) {
     const left = racks.map((rack) => rotated(rack[kind], Math.floor(turn / racks.length)));
     for (let round = 0; chosen.length < replicationFactor && left.some((ids) => ids.length > 0); round++) {
-      // Racks take priority. For a second replica, a rack yields its turn to a rack that has another machine.
+      // Spreading over racks takes priority over machines. But a rack's second replica shares a machine only if no
+      // other rack has an unused machine.
       const mayShare = round === 0 || !left.some((ids) => ids.some(isApart));
       for (const ids of left) {
         if (ids.length === 0 || chosen.length === replicationFactor) continue;

@@ -1,4 +1,7 @@
-/** An embedded database: tables of bytes, ordered by key, in one file. It holds copies that can be built again. */
+/**
+ * An embedded database: tables of bytes, ordered by key, in one file. It holds only copies of data, so it can be
+ * rebuilt.
+ */
 
 /** A database operation failed. `message` names the file. */
 export class DatabaseError extends Error {

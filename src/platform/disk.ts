@@ -77,7 +77,7 @@ export interface DiskSpace {
   readonly freeBytes: number;
 }
 
-/** A lock on a directory, held by this process until released or ended by its death. */
+/** A lock on a directory. This process holds it until it releases the lock or exits. */
 export interface DirectoryLock {
   release(): void;
 }
@@ -98,20 +98,21 @@ export interface Disk {
    */
   onScarceFiles?(close: () => boolean): () => void;
   /**
-   * Reserves `count` open files for the disk's own operations when nothing else can be closed. Must be called again
-   * regularly, because they may have been used. Returns a lower bound for the number of open files and connections.
+   * Reserves `count` file descriptors for the disk's own operations, for when no other file can be closed. Call it
+   * regularly, because the reserve may have been used up. Returns a lower bound for the number of open files and
+   * connections.
    */
   setFilesAside?(count: number): number;
   /**
-   * An id of the current boot of the operating system, when it is known. While it is unchanged, all written data is
-   * there, synced or not: a killed process loses none of it, a power cut may.
+   * An id of the current boot of the operating system, if known. While the id is unchanged, no written data has been
+   * lost, even if it was not synced. Killing a process loses no data, but a power cut may.
    */
   readonly bootId?: string | undefined;
   /** Access to the same files for paths that may hang; absent if nothing on this disk can hang. */
   readonly mount?: Mount;
   /**
-   * Opens a file; `create` makes it when absent, `exclusive` fails with "exists" when present, `readOnly` is for
-   * files that nobody may write; it is never combined with the others.
+   * Opens a file. `create` creates a missing file. `exclusive` fails with "exists" if the file exists. `readOnly` is
+   * for files that nobody may write, and is never combined with the other options.
    */
   open(path: string, options?: OpenOptions): DiskFile;
   /** The whole of a small file. Fails with "not-found" when absent. */
@@ -140,9 +141,9 @@ export interface Disk {
   /** Declares that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
   skipSyncsIn?(path: string): void;
   /**
-   * From now on, concurrent syncs share one sync of the whole file systems that hold `paths`. That writes thousands of
-   * small files in the time of a few, but also flushes other programs' data there, so it is meant for a shutdown.
-   * `atOnce` files may be written at a time. False when unsupported.
+   * From now on, concurrent syncs share one sync of the whole file systems that hold `paths`. Thousands of small files
+   * then sync as fast as a few. This also flushes other programs' data, so it is meant for a shutdown. `atOnce` files
+   * may be written at a time. Returns false if unsupported.
    */
   syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;
   space(path: string): DiskSpace;

@@ -6,7 +6,7 @@
 import type { Address } from "./network/network.ts";
 import type { TlsMaterial, TlsServerSide } from "./network/tls.ts";
 
-/** Facts about a request that it does not contain itself. */
+/** Information about a request that is not in the `Request` object. */
 export interface HttpRequestInfo {
   /** Who sent it. */
   readonly remote: Address;
@@ -20,9 +20,9 @@ export interface HttpServer {
   /** The real address, with the assigned port instead of 0. */
   readonly address: Address;
   /**
-   * Stops accepting requests and resolves when the running ones are answered, at the latest after `graceMs`
-   * milliseconds. The remaining requests are aborted, or end with the process. Streaming responses must be ended by
-   * their handlers.
+   * Stops accepting requests. Resolves when the running requests have their responses, or after `graceMs` milliseconds
+   * at the latest. The remaining requests are aborted, or end with the process. Handlers must end their own streaming
+   * responses.
    */
   stop(graceMs: number): Promise<void>;
   /** Closes idle connections, where the runtime can. Returns whether it closed any. */
@@ -46,7 +46,10 @@ export function isEventStream(response: Response): boolean {
 /** The client certificate and trusted authorities of an HTTPS request, instead of the runtime's. */
 export type HttpCredentials = Pick<TlsMaterial, "key" | "chain" | "trusted">;
 
-/** Certificates in PEM that an HTTPS request trusts beside the runtime's. The request still uses the runtime's proxy. */
+/**
+ * PEM certificates that an HTTPS request trusts in addition to the runtime's authorities. The request still uses the
+ * runtime's proxy.
+ */
 export interface ExtraAuthorities {
   readonly authorities: string;
 }

@@ -23,7 +23,10 @@ export function checkEnd(headers: Headers, byteLength: number): void {
   if (byteLength < announced) throw new Error(`the response ended after ${byteLength} of ${announced} bytes`);
 }
 
-/** 0 when unknown: a response that was compressed in transit announces its compressed length. */
+/**
+ * The length of the body, or 0 if unknown. It is unknown for a compressed response, whose header has only the
+ * compressed length.
+ */
 function announcedBytes(headers: Headers): number {
   return headers.has("content-encoding") ? 0 : Number(headers.get("content-length") ?? 0);
 }

@@ -19,7 +19,7 @@ export async function* linesOf(stream: Pick<InputStream, "read">): AsyncGenerato
   if (rest !== "") yield rest;
 }
 
-/** Calls `onLine` for the lines that a process prints, one after the other, until it ends in whatever way. */
+/** Calls `onLine` for each line that a process prints, one line at a time, until the process ends for any reason. */
 export async function followLines(
   stream: Pick<InputStream, "read">,
   onLine: (line: string) => void | Promise<void>,

@@ -25,7 +25,7 @@ export interface MountedFile {
 
 export interface Mount {
   exists(path: string): Promise<boolean>;
-  /** The entries of a directory. Each takes a request of its own, so `isWanted` saves time. */
+  /** Lists the entries of a directory. Each entry needs its own request, so filtering with `isWanted` saves time. */
   list(path: string, isWanted?: (name: string) => boolean): Promise<MountEntry[]>;
   readFile(path: string): Promise<Uint8Array>;
   /** Fills `target` from `position` of a file; resolves with the bytes read, fewer only at its end. */

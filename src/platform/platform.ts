@@ -21,7 +21,7 @@ export interface Clock {
   monotonicMs(): number;
 }
 
-/** A timer that has been armed. Cancelling one that fired or was cancelled does nothing. */
+/** A scheduled timer. Cancelling a timer that has already fired or been cancelled does nothing. */
 export interface Timer {
   cancel(): void;
 }
@@ -33,8 +33,8 @@ export interface Timers {
   /** Resolves after `delayMs` milliseconds. */
   sleep(delayMs: number): Promise<void>;
   /**
-   * Resolves in a later turn of the event loop, after waiting I/O. Long work calls it between its steps. Short work
-   * may go first.
+   * Resolves in a later turn of the event loop, after pending I/O. Long work calls it between its steps. With
+   * `isShort`, the caller may resume before long work does.
    */
   yield(isShort?: boolean): Promise<void>;
   /** Records how long the turns of the event loop take. */

@@ -11,11 +11,14 @@ export interface InputStream {
   /** Reads at least one byte into `target`; returns how many, or 0 at the end. */
   read(target: Uint8Array): Promise<number>;
   /**
-   * Sets whether a terminal passes on every key at once without showing it, as for a password. Absent without a
-   * terminal.
+   * Turns raw mode on or off. In raw mode the terminal delivers each key at once and does not echo it, as for a
+   * password. Absent without a terminal.
    */
   setRaw?(isRaw: boolean): void;
-  /** Whether it was a terminal that is closed now. Its input then ends as after Ctrl-D, before SIGHUP arrives. */
+  /**
+   * Whether the stream was a terminal that has been closed. Closing a terminal ends the input as Ctrl-D does, before
+   * SIGHUP arrives.
+   */
   isLost(): boolean;
 }
 
@@ -63,7 +66,9 @@ export interface ChildProcess {
   readonly stderr: Pick<InputStream, "read">;
   /** Resolves with its exit code, or 128 plus the number of the signal that ended it. */
   readonly ended: Promise<number>;
-  /** Writes to its standard input. Errors are ignored: {@link ended} tells when it has gone. */
+  /**
+   * Writes to the child's standard input. Errors are ignored, because {@link ended} reports when the child has exited.
+   */
   write(bytes: Uint8Array): Promise<void>;
   /** Does nothing when it has ended. Throws for SIGSTOP and SIGCONT on Windows. */
   signal(signal: ChildSignal): void;
@@ -93,9 +98,9 @@ export interface Process {
   /** Calls `handler` for uncaught errors, instead of ending the process. */
   onUncaught(handler: (error: unknown) => void): void;
   /**
-   * Starts this program as a child process, with other arguments and additional environment variables. Its standard
-   * input ends when this process ends. With `isGroup`, the processes that it starts are killed when it ends, where the
-   * system has process groups.
+   * Starts this program as a child process, with other arguments and additional environment variables. The child's
+   * standard input ends when this process ends. With `isGroup`, the child's own children are killed when the child
+   * ends, if the system has process groups.
    */
   startAgain(
     args: readonly string[],

@@ -1,6 +1,6 @@
 /**
  * Supervises a child process: starts it, restarts it with a back-off when it ends, and stops it with SIGTERM and, after
- * a timeout, SIGKILL. The brokers of `--cores`, deployed stream programs and the nodes of the demo run under one each.
+ * a timeout, SIGKILL. Each broker of `--cores`, each deployed stream program and each demo node has its own supervisor.
  */
 
 import { backoffMs, type BackoffOptions } from "./time/backoff.ts";
@@ -117,7 +117,7 @@ export class Supervisor {
     try {
       const started = this.#options.start();
       const child = this.#child = started instanceof Promise ? await started : started;
-      // The stop came during the start.
+      // A stop was requested while the process was starting.
       if (this.#isRetired) this.#terminate();
       return { code: await child.ended, error: null };
     } catch (error) {
@@ -129,7 +129,8 @@ export class Supervisor {
 }
 
 /**
- * Passes on the lines that a process prints. The result ends when the process has ended and all lines were passed on.
+ * Forwards the lines that a process prints. The returned process counts as ended only after it has exited and all its
+ * lines were forwarded.
  */
 export function withOutput(
   child: ChildProcess,

@@ -4,7 +4,7 @@ export class WritesInTurn {
   /** Settles after the last write of a path, whether or not it failed. */
   readonly #last = new Map<string, Promise<void>>();
 
-  /** Runs `write` after the earlier ones of `path`, and resolves or rejects like it. */
+  /** Runs `write` after the earlier writes to `path`, and returns its result. */
   async run(path: string, write: () => Promise<void>): Promise<void> {
     const mine = (this.#last.get(path) ?? Promise.resolve()).then(write);
     const settled = mine.catch(() => {});

@@ -14,8 +14,8 @@ import { inRange } from "./versions.ts";
 /** Reads and writes one message at one version. */
 export interface Codec<M extends Message> {
   /**
-   * Throws `DecodeError` when the bytes are not such a message. Record batches are views of the reader's bytes, whose
-   * buffer may be reused; the caller may keep everything else.
+   * Throws `DecodeError` if the bytes are not such a message. Decoded record batches are views of the reader's buffer,
+   * which may be reused. The caller may keep all other fields.
    */
   decode(reader: ByteReader): Decoded<M>;
   encode(writer: ByteWriter, value: Encodable<M>): void;
@@ -40,11 +40,11 @@ export function codecOf<M extends Message>(message: M, version: number): Codec<M
 
 /** Reads and writes one message at one version in steps, so that other work can run in between. */
 export interface StepwiseCodec<M extends Message> {
-  /** As {@link Codec.decode}, with a step for each structure of each array, and for every few plain values. */
+  /** Like {@link Codec.decode}, but yields after each structure in an array, and after every few plain values. */
   decode(reader: ByteReader): Generator<void, Decoded<M>>;
   /**
-   * As {@link Codec.encode}, with a step for each element of the arrays at the top and for each structure of those
-   * further down.
+   * Like {@link Codec.encode}, but yields after each element of a top-level array, and after each structure in a nested
+   * array.
    */
   encode(writer: ByteWriter, value: Encodable<M>): Generator<void>;
 }
@@ -81,7 +81,7 @@ const fixedMethods: Partial<Record<Field["type"], string>> = {
   uuid: "Uuid",
 };
 
-/** The fewest bytes a value of a type can take, which bounds array lengths before anything is allocated. */
+/** The minimum encoded size of each type. It is used to validate array lengths before anything is allocated. */
 const fixedBytes: Partial<Record<Field["type"], number>> = {
   bool: 1,
   int8: 1,
@@ -110,7 +110,10 @@ function copyOf(view: Uint8Array | null): Uint8Array | null {
   return view === null ? null : new Uint8Array(view);
 }
 
-/** Shortens an error message to fit a protocol string: it may quote names that already have the maximum length. */
+/**
+ * Shortens an error message to fit a protocol string. This is needed because a message may quote names that already
+ * have the maximum length.
+ */
 function shortened(text: string | null): string | null {
   return text === null || text.length <= MAX_STRING_BYTES / 3 ? text : text.slice(0, MAX_STRING_BYTES / 3);
 }
@@ -319,7 +322,8 @@ class Compiler {
           : `${target} ${decode};`;
       }
       default: {
-        // An array that is created with its length is slow in JavaScriptCore, which then discards compiled code.
+        // Does not preallocate the array. An array created with its length is slow in JavaScriptCore, which then
+        // discards compiled code.
         const element = declared.element!;
         const readElement = this.#read(element, "items[i] =", path, nested);
         const isSmall = element.fields === undefined;

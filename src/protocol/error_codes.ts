@@ -1,6 +1,6 @@
 /**
- * Kafka's error codes: the one table of code, name and whether a client may try again. Codes are what responses
- * carry; names are what people read.
+ * The single table of Kafka's error codes: the code, its name, and whether it is retriable. Responses carry the codes;
+ * the names are for people.
  */
 
 /** One row of the table. */

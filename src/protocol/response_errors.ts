@@ -1,6 +1,6 @@
 /**
- * Finds the error codes in a response, wherever its declaration has some. Every response passes through here, so the
- * search is compiled, like codecs.
+ * Finds the error codes in a response, in all fields that are declared as error codes. The search is compiled like the
+ * codecs, because it runs for every response.
  */
 
 import type { Fields, Message } from "./schema.ts";

@@ -34,7 +34,10 @@ export type PrimitiveType =
   | "records"
   | "uuid";
 
-/** Tags from here on are for Sluice's own fields; other programs skip them (KIP-482). They are only sent on request. */
+/**
+ * Tags from this number on are for Sluice's own fields; other programs skip them (KIP-482). These fields are sent only
+ * on request.
+ */
 export const OWN_TAGS = 10_000;
 
 /** Options of all kinds of fields. */
@@ -45,7 +48,7 @@ export interface FieldOptions {
   readonly default?: number | string | boolean | null;
   /** The tag number (KIP-482), for fields in the tagged section. */
   readonly tag?: number;
-  /** Versions in which the field is in the tagged section, when not all of its versions. */
+  /** The versions in which the field is tagged. Needed only if it is not tagged in all of its versions. */
   readonly tagged?: Versions;
   /** The field may be left out when encoding; arrays and structures use this instead of a default. */
   readonly optional?: true;
@@ -104,7 +107,7 @@ export interface Message<S extends Fields = Fields> {
 
 /** The type that decoding a message gives. */
 export type Decoded<M> = M extends Message<infer S> ? StructOut<S> : never;
-/** The type that encoding a message takes: a decoded one will do, and defaults may be left out. */
+/** The input type for encoding a message. A decoded message is valid input, and fields with defaults may be omitted. */
 export type Encodable<M> = M extends Message<infer S> ? StructIn<S> : never;
 
 /** Declares a message. */
@@ -221,7 +224,7 @@ export function array<const S extends Fields, const O extends FieldOptions = Rec
   >;
 }
 
-/** An array of a primitive type, given by its declarer: `arrayOf(int32, "0+")`. */
+/** An array of a primitive type. Pass the function that declares the type: `arrayOf(int32, "0+")`. */
 export function arrayOf<Out, In, const O extends FieldOptions = Record<never, never>>(
   of: Declare<Out, In>,
   versions: Versions,

@@ -1,6 +1,7 @@
 /**
- * Runs the appends of the active leader one after the other: each is built for the image that results from the earlier
- * ones. A large append is built in steps. Meanwhile the driver continues with everything else, and later appends wait.
+ * Runs the appends of the active leader one at a time. Each append is built against the image that results from the
+ * earlier appends. A large append is built in steps. Meanwhile the driver continues with everything else, and later
+ * appends wait.
  */
 
 import { Deque } from "../core/collections/deque.ts";
@@ -20,9 +21,9 @@ export interface AppendPoint {
 }
 
 /**
- * Builds the records for a position in the log. An empty list appends nothing and waits until the existing records are
- * committed. The function may take several turns, during which `at` does not change. It is called again in the rare
- * case that the log has grown meanwhile.
+ * Builds the records for a position in the log. If it returns an empty list, nothing is appended, and the append only
+ * waits until the existing records are committed. The function may take several turns, during which `at` does not
+ * change. It is called again in the rare case that the log has grown meanwhile.
  */
 export type MakeRecords = (
   at: AppendPoint,
@@ -41,7 +42,10 @@ export interface AppendsOptions {
 
 interface Append {
   readonly make: MakeRecords;
-  /** The records are in the log; null if the append wrote none and only waits for earlier ones. */
+  /**
+   * Called when the records are in the log. `written` is null if the append had no records and only waits for earlier
+   * ones.
+   */
   appended(lastOffset: Offset, written: PreparedBatch | null): void;
   refused(reason: AppendRefusal): void;
   failed(error: unknown): void;
@@ -82,7 +86,10 @@ export class Appends {
     this.#run();
   }
 
-  /** Proposes an append. `made` holds its records if they were already built in steps, for the log end at that time. */
+  /**
+   * Proposes an append. If its records were already built in steps, `made` holds them. They were built for the log end
+   * offset at that time.
+   */
   #propose(append: Append, made: PreparedBatch | null): void {
     let written = made;
     const refuse = (reason: AppendRefusal) => {
@@ -95,7 +102,8 @@ export class Appends {
           refuse("not-active");
           return null;
         }
-        // A control record may have been appended meanwhile, and records may contain their offset.
+        // Rebuilds the records if the log end has moved, because records may contain their own offset. A control record
+        // may have been appended meanwhile.
         if (written === null || !isMadeFor(written, at)) written = this.#make(append, at);
         if (written === null) return null;
         if (written.records.length > 0) return written;
@@ -113,7 +121,7 @@ export class Appends {
     });
   }
 
-  /** The records of an append; null when they come later or there are none. */
+  /** Builds the records of an append. Returns null if there are none, or if they are still being built. */
   #make(append: Append, at: LogPosition): PreparedBatch | null {
     const { clock } = this.#options.platform;
     const base = this.latest;

@@ -1,5 +1,5 @@
 /**
- * Passes on committed batches, in order and each once. Those that this node has just appended as the leader are still
+ * Delivers committed batches in order, exactly once. Batches that this node has just appended as the leader are still
  * in memory. All others are read from the log, in steps, so that a long replay does not block the event loop.
  */
 
@@ -31,7 +31,7 @@ interface CommitLogOptions {
   readonly startOffset: Offset;
   /** Applies all batches except those that this node appended itself. */
   readonly loader: ImageLoader;
-  /** Receives a committed batch and its changes; null for a batch that this node appended itself. */
+  /** Receives a committed batch and its changes. `updates` is null if this node appended the batch. */
   readonly onBatch: (batch: CommittedBatch, updates: readonly ImageUpdate[] | null) => void;
   readonly onFailure: (error: unknown) => void;
 }
@@ -45,7 +45,7 @@ export class CommitLog {
   #next: Offset;
   #committed: Offset;
   #isRunning = false;
-  /** Counts restarts, so that a read that is under way notices one. */
+  /** Counts restarts, so that a read in progress can detect a restart. */
   #generation = 0;
   #isClosed = false;
 

@@ -46,7 +46,10 @@ export interface LogPosition {
 
 /** Records to append. They are made when their position is known. */
 export interface Proposal {
-  /** Makes a batch of at least one record. Called once, synchronously before the write; null cancels the append. */
+  /**
+   * Builds a batch of at least one record. Called once, synchronously, just before the write. Returning null cancels
+   * the append.
+   */
   prepare(at: LogPosition): { readonly bytes: Uint8Array; readonly records: readonly unknown[] } | null;
   /** The records are in the log, not yet committed. */
   appended(): void;
@@ -61,7 +64,7 @@ export interface DriverListener {
   onLeader(leaderId: NodeId, leaderEpoch: LeaderEpoch): void;
   /** This node may act as the active controller once it has applied everything that is committed now. */
   onLeaderReady(leaderEpoch: LeaderEpoch): void;
-  /** The log is about to be truncated to `endOffset`. An exception keeps the log as it is, and stops the replica. */
+  /** Called before the log is truncated to `endOffset`. If it throws, the log stays unchanged and the replica stops. */
   onTruncating(endOffset: Offset): void;
   /** A snapshot from the leader replaces the state. Throws `DecodeError` to refuse it. */
   onSnapshot(id: OffsetAndEpoch, content: SnapshotContent): void;
@@ -69,7 +72,7 @@ export interface DriverListener {
   onFailure(error: unknown): void;
 }
 
-/** The response to a peer, with what the driver adds to raft's reply. */
+/** The response to a peer: raft's reply, plus the data that the driver adds. */
 export interface CompletedReply {
   readonly reply: RaftReply;
   /** Records, or a part of a snapshot. */
@@ -226,7 +229,7 @@ export class Driver {
           if (this.#log.offline !== null) throw this.#log.offline;
         }
         this.#arm(nextDeadlineMs);
-        // Reports about the log go before all other events.
+        // Events that report the state of the log are handled before all other events.
         event = this.#report;
         this.#report = null;
       }
@@ -367,7 +370,7 @@ export class Driver {
 
   #reply(token: number, reply: RaftReply): Promise<void> | undefined {
     const waiting = this.#requests.get(token);
-    // The driver was closed meanwhile, which has answered the request.
+    // The driver was closed meanwhile, and closing has already responded to the request.
     if (waiting === undefined) return;
     this.#requests.delete(token);
     if (reply.type === "fetch" && reply.readFrom !== null && reply.readFrom < reply.readTo) {
@@ -410,7 +413,7 @@ export class Driver {
     }
   }
 
-  /** Syncs the log: one sync at a time, of everything that is there when it begins. */
+  /** Syncs the log. Only one sync runs at a time, and it covers everything that was appended before it began. */
   #sync(): void {
     const { logEnd } = this.raft;
     if (this.#isSyncing || this.#isClosed || logEnd.offset <= this.#flushed) return;

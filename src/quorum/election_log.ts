@@ -22,7 +22,7 @@ export class ElectionLog {
   #unreachable: ReadonlySet<NodeId> = new Set();
   /** Whether the process of that leader is gone. */
   #isGone = false;
-  /** Whether it has logged a candidacy and no leader since. */
+  /** Whether a candidacy has been logged and no leader has been logged since. */
   #isLooking = false;
   /** The last candidate that this node refused, with its epoch. */
   #refused = "";
@@ -34,7 +34,7 @@ export class ElectionLog {
   /** To be called after each step of a replica. */
   onStep(event: RaftEvent, effects: readonly Effect[], raft: Observed): void {
     if (event.type === "unreachable") this.#unreachable = event.ids;
-    // A follower sends requests to its leader only.
+    // A follower sends requests only to its leader, so this failure concerns the leader.
     if (event.type === "requestFailed" && event.refused === true && this.#role === "follower") {
       this.#isGone = true;
     }

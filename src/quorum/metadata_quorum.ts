@@ -1,6 +1,6 @@
 /**
- * A node's part in the metadata quorum: the replicated log, the newest committed image, and, on the leader, appends
- * to both. A controller is a voter; a node that is only a broker uses the same class as an observer.
+ * A node's part in the metadata quorum: the replicated log and the newest committed image. The leader appends to both.
+ * A controller is a voter; a broker-only node uses the same class as an observer.
  */
 
 import { Deque } from "../core/collections/deque.ts";
@@ -43,8 +43,9 @@ export interface Leadership {
 export type LeaderListener = (leadership: Leadership) => void;
 
 /**
- * The result of an append: committed up to and including `lastOffset`; not appended, because this node is not active
- * or its disk is full; or "lost": another node leads now, and may or may not have the records.
+ * The result of an append. On success, the log is committed up to and including `lastOffset`. A refusal means that
+ * nothing was appended, because this node is not active or its disk is full. "lost" means that another node leads now,
+ * and may or may not have the records.
  */
 export type AppendOutcome =
   | { readonly ok: true; readonly lastOffset: Offset }
@@ -107,9 +108,9 @@ export class MetadataQuorum {
   }
 
   /**
-   * Opens the metadata log and the newest snapshot. Until {@link start} it sends nothing, and nothing after the
-   * snapshot counts as committed. Throws `DiskError`, `DecodeError` when the log is damaged, and `UsageError` when it has
-   * lost committed records and no other controller exists.
+   * Opens the metadata log and the newest snapshot. Until {@link start}, the node sends nothing, and nothing after the
+   * snapshot counts as committed. Throws `DiskError`. Throws `DecodeError` if the log is damaged, and `UsageError` if
+   * the log has lost committed records and no other controller exists.
    */
   static async open(options: QuorumOptions): Promise<MetadataQuorum> {
     const { platform, logger, config, directory, meta } = options;

@@ -35,7 +35,7 @@ export interface QuorumOptions {
   /** Whether the node has the controller role. A node that is only a broker observes and never votes. */
   readonly canBeVoter: boolean;
   /**
-   * Whether the node is new or was started with `--join`: then it may join although its id was removed from the
+   * Whether the node is new or was started with `--join`. Such a node may join even if its id was removed from the
    * cluster.
    */
   readonly joins?: boolean;

@@ -17,7 +17,7 @@ import { BatchBuilder } from "../records/batch_builder.ts";
 export interface PreparedBatch extends MetadataBatch {
   readonly base: MetadataImage;
   readonly update: ImageUpdate;
-  /** The encoded batch: its records are in the log together or not at all. */
+  /** The encoded batch. Its records reach the log atomically. */
   readonly bytes: Uint8Array;
 }
 
@@ -44,7 +44,8 @@ function* prepare(
   const metadataVersion = metadataVersionOf(base);
   const delta = new MetadataDelta(base);
   const builder = new BatchBuilder({ partitionLeaderEpoch: at.epoch });
-  // Decoded again, as a replay of the log reads them: the image must not depend on what the encoding leaves out.
+  // Decodes the encoded records again, so that they are exactly as a replay of the log reads them. The image must not
+  // depend on data that the encoding leaves out.
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
     const value = encodeMetadataRecord(draft, metadataVersion);

@@ -37,7 +37,8 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     bootstrapVoters: isAlone ? [{ ...localKey, endpoints, ...SUPPORTED_KRAFT_VERSIONS }] : named,
     bootstrapKRaftVersion: named.length > 0 ? 0 : 1,
     namesVoters: named.length > 0,
-    // A controller of the list that has lost its disk becomes a voter again.
+    // With a configured list of controllers, auto-join lets a listed controller become a voter again after it has lost
+    // its disk.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
       isNamed && !config.statics.has("controller.quorum.auto.join.enable"),
     // With a list of controllers, all of them vote, however many there are.
@@ -61,7 +62,10 @@ function fetchMaxWaitMs(config: BrokerConfig): number {
   return Math.min(MAX_FETCH_WAIT_MS, Math.floor(fetchTimeoutMs / 4));
 }
 
-/** The longest silence of a healthy node that follows the metadata, not counting short pauses of its process. */
+/**
+ * The longest time that a healthy node goes without a message while it follows the metadata. Short pauses of its
+ * process are not included.
+ */
 export function livingSilenceMs(config: BrokerConfig): number {
   return silenceMs({ fetchMaxWaitMs: fetchMaxWaitMs(config) });
 }
@@ -93,20 +97,20 @@ function bootstrapServers(config: BrokerConfig): Endpoint[] {
   return config.get(key).map((text) => parseEndpoint(key, controllerListener(config), text));
 }
 
-/** The endpoint behind one of raft's ids of bootstrap servers. */
+/** The endpoint for an id that raft uses for a bootstrap server. */
 export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | undefined {
   return bootstrapServers(config)[FIRST_BOOTSTRAP_ID - id];
 }
 
-/** Of five voters two can fail. With more voters, every commit would wait for more of them. */
+/** Five voters tolerate two failures. With more voters, every commit would wait for more of them. */
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
- * Whether it is a controller's turn to become a voter automatically (KIP-1186, where no list of voters is configured).
- * An even number of voters tolerates no more failures than one voter fewer: with two, the loss of either stops the
- * cluster. So controllers join in pairs, up to five voters, in the order of their ids; the others observe.
- * Registrations of controllers never expire, so a controller's liveness is taken from its node's broker. Every node has
- * a broker unless it runs with `--roles controller`.
+ * Whether a controller may become a voter automatically now (KIP-1186, when no list of voters is configured). An even
+ * number of voters adds no fault tolerance: with two voters, the loss of either stops the cluster. So controllers join
+ * in pairs, in the order of their ids, up to five voters; the others observe. Controller registrations never expire, so
+ * a controller counts as alive if the broker on its node is alive. Every node has a broker unless it runs with `--roles
+ * controller`.
  */
 function mayJoin(image: MetadataImage, voters: readonly Voter[], id: NodeId): boolean {
   const candidates = [...image.controllers.keys()]

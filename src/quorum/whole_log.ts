@@ -20,7 +20,7 @@ export function imageOfLog(
   const loader = new ImageLoader(from);
   const read: MetadataLog["read"] = async (offset, options) => {
     const bytes = await log.read(offset, options);
-    // Committed records are never truncated, but this code reads beyond them.
+    // This code also reads uncommitted records, which may be truncated meanwhile.
     if (bytes.length === 0) {
       throw new DecodeError(`read metadata log at ${offset}: it was truncated during the read`);
     }

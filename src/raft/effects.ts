@@ -20,7 +20,7 @@ export type Effect =
   | { readonly type: "persist"; readonly state: QuorumState }
   /** Truncate the log to `endOffset`, which is never below the high watermark. */
   | { readonly type: "truncate"; readonly endOffset: Offset }
-  /** Append one control batch of `leaderEpoch` at `baseOffset`, one record each. */
+  /** Append one control batch of `leaderEpoch` at `baseOffset`, with one record for each entry of `records`. */
   | {
     readonly type: "appendControl";
     readonly baseOffset: Offset;
@@ -58,11 +58,14 @@ export type Effect =
     readonly endpoints: readonly Endpoint[];
     readonly request: RaftRequest;
   }
-  /** Answer the request that came with `token`. Exactly one reply follows each request event. */
+  /** Respond to the request that came with `token`. Each request event gets exactly one reply. */
   | { readonly type: "reply"; readonly token: number; readonly reply: RaftReply }
   /** Everything below `offset` is committed; it never moves back. */
   | { readonly type: "highWatermark"; readonly offset: Offset }
-  /** The leader or the epoch has changed. If this replica was elected, it waits for `leaderReady`. */
+  /**
+   * The leader or the epoch has changed. If this replica was elected, it must wait for `leaderReady` before it acts as
+   * the leader.
+   */
   | {
     readonly type: "leaderChanged";
     /** -1: no leader is known. */
@@ -72,7 +75,8 @@ export type Effect =
   }
   /**
    * This leader has committed a record of its own epoch, so everything that earlier leaders committed is below the high
-   * watermark (Raft section 5.4.2). Once the state machine has applied the log up to there, it may act as the leader.
+   * watermark (Raft section 5.4.2). The state machine may act as the leader once it has applied the log up to the high
+   * watermark.
    */
   | { readonly type: "leaderReady"; readonly leaderEpoch: LeaderEpoch }
   /** The voter set has changed. It is in force from now on, although it may not be committed yet (KIP-853). */
@@ -86,6 +90,9 @@ export type EffectOf<Type extends Effect["type"]> = Extract<Effect, { readonly t
 
 export interface Effects {
   readonly effects: readonly Effect[];
-  /** When to step with a tick if no event comes first, in the time of `nowMs`; Infinity: never. */
+  /**
+   * The time at which the driver must send a tick if no other event comes first, on the clock of `nowMs`. Infinity
+   * means never.
+   */
   readonly nextDeadlineMs: number;
 }

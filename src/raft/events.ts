@@ -7,7 +7,7 @@ import type { KRaftVersionAt, OffsetAndEpoch, VotersAt } from "./types.ts";
 export type RaftEvent =
   /** The first event: the log and `quorum-state` are open and peers can be reached. */
   | { readonly type: "start" }
-  /** Time has passed: the deadline of the last batch of effects has come. A tick too early does no harm. */
+  /** The deadline from the last batch of effects has been reached. An early tick is harmless. */
   | { readonly type: "tick" }
   /**
    * A request has arrived. The driver chooses `token`; the reply carries it, in this batch of effects or a later one.
@@ -31,8 +31,8 @@ export type RaftEvent =
   /** The last append effect failed and left nothing in the log: full disk, invalid records. */
   | { readonly type: "appendFailed" }
   /**
-   * The log is durable up to the value that `Raft.logEnd` had when the flush began. A truncation since then cancels
-   * this event.
+   * The log is durable up to the value that `Raft.logEnd` had when the flush began. If the log was truncated since
+   * then, this event is ignored.
    */
   | { readonly type: "flushed"; readonly logEnd: OffsetAndEpoch }
   /** The state machine wants to append `recordCount` records as one batch. */

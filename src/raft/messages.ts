@@ -91,8 +91,8 @@ export interface RemoveVoterRequest {
 }
 
 /**
- * Finalises a higher kraft.version (UpdateFeatures, KIP-853): from 1 on the voter set is in the log and can change.
- * The leader answers when that is committed.
+ * Finalises a higher kraft.version (UpdateFeatures, KIP-853). From version 1 on, the voter set is in the log and can
+ * change. The leader responds when the new version is committed.
  */
 export interface UpgradeKRaftVersionRequest {
   readonly type: "upgradeKRaftVersion";
@@ -100,7 +100,7 @@ export interface UpgradeKRaftVersionRequest {
   readonly timeoutMs: number;
 }
 
-/** The requests between replicas. Administrators send those that add and remove voters, too. */
+/** The requests between replicas. Administrators also send the requests that add and remove voters. */
 export type RaftRequest =
   | VoteRequest
   | BeginQuorumEpochRequest
@@ -153,7 +153,7 @@ export interface FetchedRecords {
   readonly endOffset: Offset;
   /** The epochs of these records, ascending; the first starts at `baseOffset`. */
   readonly epochStarts: readonly EpochStart[];
-  /** The VotersRecords among them, with their offsets; empty mostly. */
+  /** The VotersRecords among these records, with their offsets; usually empty. */
   readonly voterSets: readonly VotersAt[];
   readonly kraftVersions: readonly KRaftVersionAt[];
 }
@@ -177,7 +177,7 @@ export interface FetchSnapshotReply extends LeaderInfo {
 export interface FetchSnapshotResponse extends LeaderInfo {
   readonly type: "fetchSnapshot";
   readonly snapshotId: OffsetAndEpoch;
-  /** Where the bytes began and how many they were. */
+  /** The position and length of the received bytes in the snapshot. */
   readonly position: number;
   readonly length: number;
   /** The size of the whole snapshot in bytes. */

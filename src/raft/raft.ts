@@ -116,7 +116,10 @@ export class Raft {
     return this.#replica.isVoter;
   }
 
-  /** Whether it has been a voter since its start. A voter that was removed does not join again by itself. */
+  /**
+   * Whether this replica has been a voter at any time since its start. A voter that was removed does not rejoin
+   * automatically.
+   */
   get hasJoined(): boolean {
     return this.#replica.hasJoined;
   }
@@ -159,8 +162,8 @@ export class Raft {
   }
 
   /**
-   * Whether this replica is connected to the quorum, as far as it can know: a live leader answers fetches, and live
-   * followers send them.
+   * Whether this replica is connected to the quorum, as far as it can tell. It judges by recent fetch responses from
+   * the leader or, as the leader, by recent fetches from followers.
    */
   isInTouch(nowMs: number): boolean {
     const replica = this.#replica;
@@ -171,7 +174,7 @@ export class Raft {
       ? replica.leaderHeardMs
       : -Infinity;
     if (heardMs === Infinity) return true;
-    // Messages from before a pause of this process say nothing about now.
+    // Messages received before a pause of this process do not prove that it is still connected.
     return nowMs < heardMs + this.#touchMs && nowMs >= replica.resumedMs + this.#touchMs;
   }
 
@@ -244,8 +247,8 @@ export class Raft {
     if (replica.leaderId !== NO_NODE && replica.leaderId !== id && leader !== undefined) {
       return becomeFollower(replica, replica.epoch, leader);
     }
-    // A leader that restarts does not lead its old epoch again: its progress and its held requests are gone
-    // (KIP-595).
+    // A restarted leader does not resume its old epoch, because it has lost the followers' progress and the held
+    // requests (KIP-595).
     becomeUnattached(replica, replica.epoch);
   }
 
@@ -290,7 +293,7 @@ export class Raft {
         if (replica.state.role === "resigned") replica.state.unacknowledged.delete(sent.to);
         return;
       default:
-        // The other responses only name the leader.
+        // The other response types only tell who the leader is.
         return;
     }
   }
@@ -299,7 +302,7 @@ export class Raft {
     const replica = this.#replica;
     const sent = replica.peers.failed(requestId, replica.nowMs);
     if (sent === null || refused !== true) return;
-    // The leader's process seems to be gone. Pre-votes make sure that the others agree.
+    // The leader's process seems to be gone. A pre-vote checks that the other voters agree before an election starts.
     const { state } = replica;
     if (state.role === "follower" && sent.to === replica.leaderId) doubtLeader(replica, state);
     if (state.role === "candidate" && sent.request.type === "vote") state.tally.recordGone(sent.to);

@@ -77,12 +77,15 @@ export interface LogSummary {
   readonly logEndOffset: Offset;
   /** The epochs of the records from `logStartOffset` on, ascending. Need not reach back before the start. */
   readonly epochStarts: readonly EpochStart[];
-  /** The newest snapshot; its records before `logStartOffset` are gone from the log. */
+  /** The newest snapshot. Its records below `logStartOffset` are no longer in the log. */
   readonly latestSnapshot: OffsetAndEpoch | null;
   /** Voter sets of the newest snapshot (offset -1) and of the log, ascending by offset. */
   readonly voterSets: readonly VotersAt[];
   readonly kraftVersions: readonly KRaftVersionAt[];
-  /** The end of the records that an earlier process saw committed. It is beyond the end of a damaged log. */
+  /**
+   * The end of the records that an earlier process knew to be committed. If the log is damaged, this may be beyond the
+   * log's end.
+   */
   readonly committed?: OffsetAndEpoch | null;
 }
 
@@ -104,11 +107,11 @@ export interface RaftConfig {
   /** The kraft.version that goes with `bootstrapVoters`: 1 when voters can change (KIP-853), 0 when static. */
   readonly bootstrapKRaftVersion: number;
   /**
-   * Whether the first leader of a fixed list of voters writes their directory ids into the log before anything else,
-   * so that a voter that loses its disk does not vote with an empty log. All voters must support kraft.version 1.
+   * Whether the first leader of a static voter list writes the voters' directory ids into the log before anything else.
+   * This keeps a voter that loses its disk from voting with an empty log. All voters must support kraft.version 1.
    */
   readonly namesVoters?: boolean;
-  /** controller.quorum.auto.join.enable: an observer that can be a voter asks to become one (KIP-1186). */
+  /** controller.quorum.auto.join.enable: an observer that can be a voter requests to become one (KIP-1186). */
   readonly autoJoin?: boolean;
   /** Whether this node may join a voter set by itself now; true unless given. */
   readonly mayJoin?: (voters: readonly Voter[]) => boolean;
@@ -139,7 +142,7 @@ export type Role = "unattached" | "prospective" | "candidate" | "leader" | "foll
 /** The progress of a replica as the leader knows it. Times are the leader's; -1 when unknown (KIP-836). */
 export interface ReplicaProgress extends ReplicaKey {
   readonly logEndOffset: Offset;
-  /** The replica's own high watermark at its last fetch (KIP-1166); -1 when it does not say. */
+  /** The replica's own high watermark at its last fetch (KIP-1166); -1 if the fetch did not report it. */
   readonly highWatermark: Offset;
   readonly lastFetchMs: number;
   readonly lastCaughtUpMs: number;

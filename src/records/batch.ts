@@ -33,15 +33,15 @@ const PRODUCER_EPOCH_AT = 51;
 const BASE_SEQUENCE_AT = 53;
 export const RECORDS_COUNT_AT = 57;
 /**
- * The size of the header, after which the records follow. A message of magic 0 or 1 may be smaller as a whole, so at
- * the end of a file there may be fewer bytes to read.
+ * The size of the batch header; the records follow it. A whole message of magic 0 or 1 may be smaller than this, so
+ * fewer bytes may be left at the end of a file.
  */
 export const BATCH_HEADER_BYTES = 61;
 /** Offset and length, which `batchLength` does not count. */
 export const LOG_OVERHEAD_BYTES = 12;
 /** The smallest value that `batchLength` can have. */
 const MIN_BATCH_LENGTH = BATCH_HEADER_BYTES - LOG_OVERHEAD_BYTES;
-/** The magic of batches; a lower one means a message. */
+/** The magic of record batches. A lower magic means a message in the old format. */
 const BATCH_MAGIC = 2;
 
 const COMPRESSION_MASK = 0x07;
@@ -61,8 +61,8 @@ export const NO_TIMESTAMP = -1;
 export type TimestampType = "CreateTime" | "LogAppendTime";
 
 /**
- * Why bytes are not a valid batch. Kafka answers a produce request with MESSAGE_TOO_LARGE for "too large", with
- * INVALID_RECORD for "old magic", "value out of range" and "counts differ", and else with CORRUPT_MESSAGE.
+ * Why bytes are not a valid batch. For a produce request, Kafka returns MESSAGE_TOO_LARGE for "too large". It returns
+ * INVALID_RECORD for "old magic", "value out of range" and "counts differ", and CORRUPT_MESSAGE for the rest.
  */
 export type BatchFault =
   /** Fewer bytes remain than the batch's declared length, or than the size of a header. */
@@ -89,8 +89,9 @@ export interface VerifyOptions {
   /** The end of the readable bytes; the end of `bytes` unless given. */
   readonly end?: number;
   /**
-   * Whether the batch comes from a producer, who must send magic 2, offsets without gaps, at least one record and no
-   * unknown attributes. In a log, a correct checksum is enough: Kafka serves such a batch whatever else it contains.
+   * Whether the batch comes from a producer. It must then have magic 2, offsets without gaps, at least one record and
+   * no unknown attributes. For a batch in a log, a correct checksum is enough, because Kafka serves such a batch
+   * whatever else it contains.
    */
   readonly fromProducer?: boolean;
   /** False skips the checksum, for bytes that were verified before. */
@@ -110,11 +111,11 @@ function int16(bytes: Uint8Array, at: number): number {
 function int64(bytes: Uint8Array, at: number): number {
   const high = int32(bytes, at);
   const low = int32(bytes, at + 4);
-  // Most values fit 32 bits, and remain integers for the JavaScript engine.
+  // Most values fit in 32 bits. Returning `low` directly keeps them integers for the JavaScript engine.
   return high === low >> 31 ? low : high * 4294967296 + (low >>> 0);
 }
 
-/** An int64 with all its digits. */
+/** Reads an int64 at full precision. */
 function long(bytes: Uint8Array, at: number): Long {
   const value = int64(bytes, at);
   return Number.isSafeInteger(value) ? value : new ByteReader(bytes, at).readLong();
@@ -133,8 +134,8 @@ function setInt64(bytes: Uint8Array, at: number, value: number): void {
 }
 
 /**
- * How many bytes to read for the header of a batch when `remaining` bytes follow from its start: a message may be
- * smaller than the header of a batch.
+ * How many bytes to read for a batch header when `remaining` bytes are left. It may be less than a full header, because
+ * an old-format message can be smaller.
  */
 export function headerBytes(remaining: number): number {
   return Math.min(BATCH_HEADER_BYTES, remaining);
@@ -146,8 +147,8 @@ export function batchBytes(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Checks the length and magic of the batch at `at`: null when it is complete. All functions that read further fields
- * or the next batch require this check.
+ * Checks the length and magic of the batch at `at`; returns null if the batch is complete. Call it before any function
+ * that reads further fields or the next batch.
  */
 export function checkFrame(bytes: Uint8Array, at: number, end: number = bytes.length): BatchFault | null {
   if (end - at < MAGIC_AT + 1) return "truncated";
@@ -301,7 +302,10 @@ export class BatchView {
   get isMessage(): boolean {
     return this.bytes[this.at + MAGIC_AT]! < BATCH_MAGIC;
   }
-  /** True for a compressed message, which contains others. Its header has neither their number nor the first offset. */
+  /**
+   * True for a compressed message, which wraps other messages. Its header has neither their count nor their first
+   * offset.
+   */
   get isWrapper(): boolean {
     return this.isMessage && this.compressionId !== 0;
   }
@@ -373,8 +377,8 @@ export class BatchView {
     return this.isMessage ? 1 : int32(this.bytes, this.at + RECORDS_COUNT_AT);
   }
   /**
-   * A view of the records, compressed according to the attributes. For a message it is the messages that RecordCursor
-   * reads.
+   * A view of the records, compressed according to the attributes. For an old-format message, it is the bytes of the
+   * messages that RecordCursor reads.
    */
   get payload(): Uint8Array {
     if (this.isMessage) return this.isWrapper ? wrappedMessages(this.view) : this.view;
@@ -391,7 +395,7 @@ export class BatchView {
  * verifyBatch} for unverified bytes. Allocates nothing per batch.
  */
 export class BatchCursor extends BatchView {
-  /** Why the iteration ended before the end of the range; null while it continues and when nothing was left over. */
+  /** Why the iteration stopped before the end of the range. Null during the iteration, and if it reached the end. */
   fault: BatchFault | null = null;
   /** The start of the next batch; after the iteration, the end of the last complete batch. */
   nextAt: number;

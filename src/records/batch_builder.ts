@@ -76,8 +76,8 @@ function varlongBytes(value: Long): number {
 }
 
 /**
- * Collects records and gives the batch. Offsets go up by one from the base offset, or are given and leave gaps as
- * compaction does. Reusable after {@link reset}.
+ * Collects records and builds the batch. Offsets are consecutive from the base offset, unless the caller passes
+ * explicit offsets, which may leave gaps as in compaction. Reusable after {@link reset}.
  */
 export class BatchBuilder {
   #options: BatchOptions;
@@ -138,7 +138,7 @@ export class BatchBuilder {
   }
 
   /**
-   * The estimated size of the batch so far once built, assuming the compression ratio of this builder's last batch.
+   * The estimated size of the batch if it were built now, assuming the compression ratio of this builder's last batch.
    * Exact without compression.
    */
   get estimatedBytes(): number {
@@ -147,7 +147,7 @@ export class BatchBuilder {
 
   /** An upper bound for {@link uncompressedBytes} after `record` is appended. */
   uncompressedBytesWith(record: RecordToAppend): number {
-    // The varints of length, timestamp delta, offset delta, and one byte of attributes.
+    // Adds the maximum sizes of the varints for length, timestamp delta and offset delta, and one byte of attributes.
     return this.#records.position + 5 + 10 + 5 + 1 +
       bodyBytes(record, encodeKeys(record.headers ?? NO_HEADERS));
   }
@@ -162,7 +162,7 @@ export class BatchBuilder {
     this.#appendDelta(offset - (this.#options.baseOffset ?? 0), record);
   }
 
-  /** Appends the cursor's record with its offset and timestamp, key, value and headers byte for byte. */
+  /** Appends the cursor's record with its offset and timestamp. The key, value and headers are copied byte for byte. */
   appendFrom(cursor: Pick<RecordCursor, "payload" | "bodyAt" | "endAt" | "offset" | "timestamp">): void {
     const body = cursor.payload.subarray(cursor.bodyAt, cursor.endAt);
     this.#beginRecord(cursor.offset - (this.#options.baseOffset ?? 0), cursor.timestamp, body.length);

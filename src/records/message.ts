@@ -58,10 +58,16 @@ export function wrappedMessages(wrapper: Uint8Array): Uint8Array {
   return isLz4 && wrapper[MAGIC_AT] === 0 ? withLz4Checksum(value) : value;
 }
 
-/** The start of an LZ4 frame's header, after its magic; the checksum covers the header up to itself. */
+/**
+ * The start of an LZ4 frame's header, after its magic. The header checksum covers the bytes from here up to the
+ * checksum.
+ */
 const LZ4_HEADER_AT = 4;
 
-/** A copy of an LZ4 frame with a correct header checksum, which is wrong in magic 0 (KAFKA-3160). */
+/**
+ * Returns a copy of an LZ4 frame with its header checksum corrected. Messages of magic 0 have a wrong checksum
+ * (KAFKA-3160).
+ */
 function withLz4Checksum(frame: Uint8Array): Uint8Array {
   const copy = frame.slice();
   const hasContentSize = (copy[LZ4_HEADER_AT]! & 8) !== 0;

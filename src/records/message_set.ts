@@ -9,8 +9,8 @@ import { keyAndValue } from "./message.ts";
 const MAX_OFFSET_DELTA = 0x7ffffffe;
 
 /**
- * The records of `message`, whose decompressed `payload` is given, as an uncompressed batch. Throws {@link DecodeError}
- * when they are malformed.
+ * Converts the records of `message` to an uncompressed batch. `payload` is the message's decompressed payload. Throws
+ * {@link DecodeError} if the records are malformed.
  */
 export function batchOfMessage(message: BatchView, payload: Uint8Array): BatchView {
   const cursor = new BatchCursor(payload);
@@ -18,7 +18,8 @@ export function batchOfMessage(message: BatchView, payload: Uint8Array): BatchVi
   while (cursor.next()) lastOffset = cursor.baseOffset;
   const isWhole = cursor.fault === null || cursor.fault === "truncated";
   if (!isWhole || lastOffset < 0) throw malformed(message, cursor.fault ?? "the wrapper is empty");
-  // Within a wrapper of magic 1 offsets count from the first, and the last is that of the wrapper.
+  // Inside a wrapper of magic 1, offsets are relative to the first message. The wrapper has the absolute offset of the
+  // last message.
   const shift = message.isWrapper && message.magic === 1 ? message.baseOffset - lastOffset : 0;
   if (shift < 0 || lastOffset + shift > message.baseOffset || !Number.isSafeInteger(message.baseOffset)) {
     throw malformed(message, `the last message has the unexpected offset ${lastOffset}`);

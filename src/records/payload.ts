@@ -6,8 +6,8 @@ import { decompressPayload } from "./compression/in_slices.ts";
 import { compressionOf, MAX_DECOMPRESSED_BYTES } from "./record.ts";
 
 /**
- * The payload of `batch` for a RecordCursor; a promise when that takes long, and the batch must stay in memory until
- * then. `what` names the work in metrics. Throws {@link DecodeError} like the cursor.
+ * Decompresses the payload of `batch` for a RecordCursor. Returns a promise if that takes long; the batch must then
+ * stay in memory until it resolves. `what` names the work in metrics. Throws {@link DecodeError} like the cursor.
  */
 export function payloadOf(batch: BatchView, work: Work): Uint8Array | Promise<Uint8Array> {
   return decompressPayload(compressionOf(batch), batch.payload, {

@@ -17,7 +17,7 @@ export interface RecordHeader {
 /** A record as applications see it. A null value is a tombstone. */
 export interface KafkaRecord {
   readonly offset: number;
-  /** Milliseconds since 1970, as far as its producer knows; -1 when the record has none. */
+  /** Milliseconds since 1970, by the producer's clock; -1 if the record has no timestamp. */
   readonly timestamp: Long;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -27,7 +27,10 @@ export interface KafkaRecord {
 /** The most bytes that the records of one batch may take decompressed, unless the caller says otherwise. */
 export const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
 
-/** The smallest record: length, attributes, two deltas, two lengths and a count of one byte each. */
+/**
+ * The size of the smallest record: one byte each for the length, the attributes, two deltas, two lengths and the header
+ * count.
+ */
 const MIN_RECORD_BYTES = 7;
 const NO_HEADERS: readonly RecordHeader[] = [];
 
@@ -47,8 +50,9 @@ export interface RecordsOptions {
 
 /**
  * Iterates over the records of a batch. The getters return views of the current record in the decompressed payload;
- * only these views are allocated. The constructor throws DecompressError and {@link next} throws {@link DecodeError}
- * when the payload is malformed: a correct CRC only means that the batch arrived as it was sent.
+ * only these views are allocated. If the payload is malformed, the constructor throws DecompressError or {@link next}
+ * throws {@link DecodeError}. That can happen despite a correct CRC, which only proves that the batch arrived as it was
+ * sent.
  */
 export class RecordCursor {
   offset = -1;
@@ -56,7 +60,10 @@ export class RecordCursor {
   timestamp: Long = -1;
   /** The decompressed records. */
   readonly payload: Uint8Array;
-  /** The position of the current record's key length in {@link payload}; nothing from there on depends on the batch. */
+  /**
+   * The position of the current record's key length in {@link payload}. The rest of the record is independent of its
+   * batch.
+   */
   bodyAt = 0;
   /** Where in {@link payload} the current record ends. */
   endAt = 0;
@@ -213,7 +220,7 @@ export class RecordCursor {
     const reader = this.#reader;
     const count = reader.readVarint();
     this.#headersAt = reader.position;
-    // Each header takes two bytes at least, which bounds the loop by the record.
+    // Each header takes at least two bytes, so the record's size limits the header count and the loop.
     if (count < 0 || count * 2 > this.endAt - reader.position) {
       this.#fail(`${count} headers do not fit in their record`);
     }

@@ -12,11 +12,11 @@ const TWO_BYTES = 1 << 14;
 
 /** A validated record. */
 export interface PassedRecord {
-  /** Its place in the batch, from 0 on. */
+  /** The record's index in the batch, starting at 0. */
   readonly index: number;
   readonly timestampDelta: Long;
   readonly hasKey: boolean;
-  /** The position of the record's key length in the payload: from there on a record contains no deltas. */
+  /** The position of the record's key length in the payload. The rest of the record contains no deltas. */
   readonly bodyAt: number;
   readonly endAt: number;
   /** The size of the record without its length field, in bytes. */
@@ -55,8 +55,8 @@ export class RecordWalk {
     let least = this.minTimestampDelta;
     let most = this.maxTimestampDelta;
     let at = this.#at;
-    // Direct access is five times as fast as a reader. Bytes beyond the end read as undefined, and then the final
-    // position cannot match the end of the payload.
+    // Reads bytes directly, which is five times as fast as a reader. No bounds check is needed: bytes beyond the end
+    // read as undefined, and the final position then fails to match the end of the payload.
     for (let index = this.#passed; index < count; index++) {
       const start = at;
       let byte = payload[at++]!;
@@ -69,7 +69,7 @@ export class RecordWalk {
       const offset = byte < 128 ? byte : (byte & 127) | (payload[at++]! << 7);
       byte = payload[at++]!;
       const key = byte < 128 ? byte : (byte & 127) | (payload[at++]! << 7);
-      // -1 is written as 1: no key, no value.
+      // The length -1 (a null key or value) is zigzag-encoded as 1.
       if (key !== 1) at += key >>> 1;
       byte = payload[at++]!;
       const value = byte < 128 ? byte : (byte & 127) | (payload[at++]! << 7);
@@ -151,7 +151,7 @@ function skipNullable(reader: VarintReader, length: number): boolean {
 /** Moves past the headers of a record that ends at `end`; false when they do not fit. */
 function skipHeaders(reader: VarintReader, end: number): boolean {
   const count = reader.readVarint();
-  // Each takes two bytes at least, which bounds the loop by the record.
+  // Each header takes at least two bytes, so the record's size limits the header count and the loop.
   if (count < 0 || count * 2 > end - reader.position) return false;
   for (let left = count; left > 0; left--) {
     const keyLength = reader.readVarint();

@@ -7,8 +7,8 @@ import { compress, compressionId, type CompressionName } from "./compression/cod
 import { eachRecord } from "./record_walk.ts";
 
 /**
- * The records of `batch`, whose decompressed `payload` is given, in a new batch of the same producer with consecutive
- * offsets. Throws {@link DecodeError} when a record is malformed.
+ * Copies the records of `batch` into a new batch of the same producer, with consecutive offsets. `payload` is the
+ * decompressed payload of `batch`. Throws {@link DecodeError} if a record is malformed.
  */
 export function rewriteBatch(
   batch: BatchView,

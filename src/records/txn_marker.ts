@@ -8,7 +8,7 @@ import { controlKey, endTxnMarkerValue } from "./control_record.ts";
 export interface TxnMarker {
   readonly producerId: Long;
   readonly producerEpoch: number;
-  /** The epoch of the coordinator that decided: an older one is fenced. */
+  /** The epoch of the coordinator that decided the outcome. A coordinator with an older epoch is fenced. */
   readonly coordinatorEpoch: number;
   readonly committed: boolean;
   /** Unix milliseconds. */

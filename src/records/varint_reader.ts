@@ -16,7 +16,7 @@ export class VarintReader {
   /** A zigzag varint of at most 32 bits. Throws {@link DecodeError}. */
   readVarint(): number {
     const { bytes, position } = this;
-    // Beyond the end the bytes read as undefined, which fails the test for a number below 128.
+    // Bytes beyond the end read as undefined, which fails the `< 128` test.
     const first = bytes[position]!;
     if (first < 128) {
       this.position = position + 1;

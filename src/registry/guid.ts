@@ -37,7 +37,7 @@ function hashOf(
       isFormer ? `${version}` : Uint8Array.of(version >>> 24, version >>> 16, version >>> 8, version),
     );
   }
-  // The byte distinguishes an empty part from a missing one.
+  // The marker byte distinguishes an empty part from a missing part.
   if (metadata !== null) hash.update("\x01").update(metadataText(metadata, entriesOf));
   if (ruleSet !== null) hash.update("\x01").update(rulesText(ruleSet, entriesOf));
   return javaUuid(hash.digest());

@@ -15,7 +15,7 @@ export interface RegistryPlace {
   readonly platform: Pick<Platform, "clock" | "timers" | "random" | "startHelper">;
   readonly logger: Logger;
   readonly config: BrokerConfig;
-  /** How many replicas its topic can have. */
+  /** How many replicas the schemas topic can have. */
   readonly replicaPlaces: () => number;
 }
 
@@ -23,7 +23,7 @@ export interface RegistryPlace {
 export function openRegistry(
   { newClient, platform, logger, config, replicaPlaces }: RegistryPlace,
 ): Registry {
-  // Writes wait for replicas, and reads on the same connection would wait behind them.
+  // Uses separate clients: a write waits for replicas and would block the reads on its connection.
   const [reading, writing] = [lazily(newClient), lazily(newClient)];
   const topic = new SchemasTopic({
     loop: platform,

@@ -1,4 +1,4 @@
-/** Schemas for the fence, each with all schemas that it refers to. */
+/** Prepares schemas for the fence. Each schema is bundled with all schemas that it refers to. */
 
 import { RecentMap } from "../core/collections/recent_map.ts";
 import type { Clock } from "../platform/platform.ts";
@@ -28,15 +28,18 @@ export class ParsedSchemas {
     this.#parsed = new RecentMap(MAX_IDLE_MS, () => clock.monotonicMs());
   }
 
-  /** A schema of the registry. One that came from another registry may turn out to be unusable. */
+  /** Prepares a stored schema. A schema imported from another registry may turn out to be unusable. */
   stored(schema: StoredSchema, state: RegistryState): FencedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");
-    // A missing reference may still be registered later.
+    // Failures are not cached, because a missing reference may still be registered later.
     if (parsed.failure === null) this.#parsed.set(schema, parsed);
     return parsed;
   }
 
-  /** A schema from a request. `deleted` tells whether it may refer to softly deleted versions: a new one must not. */
+  /**
+   * Prepares a schema from a request. `deleted` says whether it may refer to soft-deleted versions; a new schema must
+   * not.
+   */
   of(
     { subject, schemaType: type, schema: text, references }: SchemaText,
     state: RegistryState,
@@ -52,7 +55,7 @@ export class ParsedSchemas {
   }
 }
 
-/** The result of work on a schema. Its `SchemaError` becomes a `RegistryError`, which names `text` if it is given. */
+/** Awaits `work` and converts a `SchemaError` into a `RegistryError`. The error includes `text`, if given. */
 export async function refusing<T>(work: Promise<T>, text?: SchemaText): Promise<T> {
   try {
     return await work;
@@ -82,7 +85,9 @@ class References {
     this.#deleted = deleted;
   }
 
-  /** The references by name, each before the schemas that refer to it. Throws {@link SchemaError}. */
+  /**
+   * Returns the referenced schemas by name. Each comes before the schemas that refer to it. Throws {@link SchemaError}.
+   */
   textsOf(context: string, references: readonly SchemaReference[]): ReadonlyMap<string, string> {
     for (const reference of references) {
       if (!this.#texts.has(reference.name)) this.#add(context, reference);

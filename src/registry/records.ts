@@ -1,6 +1,6 @@
 /**
- * The records of the topic `_schemas`, as Confluent's registry writes them, so that a registry moves by copying its
- * topic. Compaction compares the bytes of keys: their fields keep this order.
+ * The records of the topic `_schemas`. They have the format of Confluent's registry, so a registry can be migrated by
+ * copying its topic. The fields of keys must keep this order, because compaction compares keys as bytes.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../core/bytes/bytes.ts";
@@ -54,7 +54,7 @@ export interface StoredSchema {
   readonly deleted: boolean;
   /** The GUID that another registry gave it. */
   readonly guid?: string;
-  /** The fields of its record that Sluice does not know. They are written again with it. */
+  /** The fields of the record that Sluice does not know. They are preserved when the record is written again. */
   readonly others?: object;
   /** When its record was written, in milliseconds. It is not in the record itself. */
   readonly writtenMs?: number;
@@ -69,7 +69,7 @@ export interface RegistryConfig {
   readonly normalize?: boolean;
   readonly validateFields?: boolean;
   readonly validateNewSchemas?: boolean;
-  /** These two are kept for the clients that read them. */
+  /** These two settings are stored only for the clients that read them. */
   readonly validateRules?: boolean;
   readonly aliasForDeks?: string;
   readonly alias?: string;
@@ -103,8 +103,8 @@ export type RegistryRecord =
   | { readonly type: "CLEAR_SUBJECT"; readonly subject: string | null; readonly value: object | null }
   | { readonly type: "CONTEXT"; readonly context: string; readonly value: object | null }
   /**
-   * Confluent's registry ignores this record. Here it contains the highest id ever assigned in each context, because
-   * the schemas with these ids may be deleted while data still refer to them.
+   * Confluent's registry ignores this record. Sluice stores in it the highest id ever assigned in each context, because
+   * a schema may be deleted while data still refer to its id.
    */
   | { readonly type: "NOOP"; readonly value: { readonly maxIds: Readonly<Record<string, number>> } | null };
 
@@ -129,7 +129,8 @@ const json = (value: unknown) => encodeUtf8(JSON.stringify(value));
 export function encodeRecord(record: RegistryRecord): EncodedRecord[] {
   const encoded = { key: json(keyOf(record)), value: record.value === null ? null : json(valueOf(record)) };
   if (record.type !== "MODE") return [encoded];
-  // Modes were once written under keys without a prefix: compaction would keep those records beside the new ones.
+  // Also writes a tombstone for the former key, which had no prefix. Otherwise compaction would keep old mode records
+  // next to the new ones.
   const former = json({ keytype: record.type, subject: record.subject, magic: 0 });
   return [{ key: former, value: null }, encoded];
 }
@@ -182,7 +183,7 @@ function schemaValue(
   };
 }
 
-/** Parses a record; null for one without a meaning, or from another program. */
+/** Parses a record. Returns null if the record has no meaning or comes from another program. */
 export function decodeRecord(
   key: Uint8Array | null,
   value: Uint8Array | null,

@@ -1,4 +1,4 @@
-/** The schema registry of a node. It answers from the latest state of the topic that all nodes share. */
+/** The schema registry of a node. It serves requests from the latest state of the topic that all nodes share. */
 
 import type { Logger } from "../core/logger.ts";
 import { type Loop, runSteps } from "../core/work/runner.ts";
@@ -14,7 +14,10 @@ import type { RegistryRecord } from "./records.ts";
 import type { RegistryState } from "./state.ts";
 import type { SchemasTopic } from "./topic.ts";
 
-/** The result of a change: the records to write and the answer for the client. Without records nothing changes. */
+/**
+ * The result of a change: the records to write and the response for the client. If there are no records, nothing
+ * changes.
+ */
 export interface Decision<T> {
   readonly records: readonly RegistryRecord[];
   readonly result: T;
@@ -29,7 +32,7 @@ export interface Basis {
   readonly defaultLevel: string;
   /** Whether new schemas must have no flaws. */
   readonly isStrict: boolean;
-  /** `schema.registry.max.bytes`: no version is added beyond it. */
+  /** `schema.registry.max.bytes`: above this size, no new version is added. */
   readonly maxBytes: number;
 }
 
@@ -51,7 +54,10 @@ export interface RegistryParts {
 const CHANGE_TIMEOUT_MS = 30_000;
 /** The back-off of nodes that fence each other. */
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
-/** The back-off also includes up to this multiple of the attempt's duration, because other nodes need as long. */
+/**
+ * The back-off also includes up to this multiple of the attempt's duration, because the attempts of other nodes take
+ * equally long.
+ */
 const TURNS_TO_WAIT = 4;
 
 export class Registry {
@@ -66,8 +72,8 @@ export class Registry {
   }
 
   /**
-   * The state in memory, without a request to a broker: enough for data that never change, such as the schema of an
-   * id.
+   * Returns the state in memory, without a request to a broker. This is enough for data that never change, such as the
+   * schema of an id.
    */
   get known(): Basis {
     const { topic, logger, defaultLevel, isStrict, maxBytes } = this.#parts;
@@ -95,7 +101,7 @@ export class Registry {
     this.#parts.fence.close();
   }
 
-  /** The newest state, or the last one that was read while no broker answers. */
+  /** Returns the newest state. While no broker responds, returns the state that was last read. */
   async newest(): Promise<Basis> {
     try {
       await this.#parts.topic.read();
@@ -107,7 +113,8 @@ export class Registry {
 
   /** Applies a change exactly once, after all earlier changes by other nodes. Throws {@link RegistryError}. */
   async change<T>(decide: Decide<T>): Promise<T> {
-    // Most clients register existing schemas, which needs no permission to write.
+    // Decides first without taking write access: most clients register a schema that already exists, and then nothing
+    // is written.
     const { records, result } = await decide(await this.newest());
     if (records.length === 0) return result;
     const changing = this.#changes.then(() => this.#change(decide));
@@ -141,7 +148,7 @@ export class Registry {
   }
 }
 
-/** Another node has fenced this one, or aborted its transaction. */
+/** The error codes which mean that another node has fenced this node or aborted its transaction. */
 const OVERTAKEN: ReadonlySet<number> = new Set([
   ErrorCode.PRODUCER_FENCED,
   ErrorCode.INVALID_PRODUCER_EPOCH,

@@ -1,4 +1,7 @@
-/** Finds the schemas of records: the interface of commands, REST and the dashboard, and the lookup in a known state. */
+/**
+ * Finds the schemas of records. Defines the interface that commands, REST and the dashboard use, and the lookup in a
+ * known registry state.
+ */
 
 import type { SchemaType } from "../schemas/schema.ts";
 import type { SchemaName } from "../schemas/wire_format.ts";
@@ -20,7 +23,7 @@ export interface SchemaFinder {
   find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
   /** The newest version of a subject; null when there is none. */
   newest(subject: string): Promise<FoundSchema | null>;
-  /** The id of a schema, which is registered as a version of the subject unless it already is one. */
+  /** Registers a schema as a version of the subject, unless it is already registered. Returns its id. */
   register(subject: string, body: SchemaBody): Promise<number>;
   close(): void;
 }

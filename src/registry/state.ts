@@ -21,11 +21,11 @@ export type Content = Pick<StoredSchema, "schemaType" | "schema" | "references" 
 /** The memory that a version takes besides its texts. */
 const VERSION_BYTES = 256;
 
-/** The schemas of a context: each one has its own ids. */
+/** The schemas of a context. Each context has its own ids. */
 class Context {
   readonly byId = new Map<number, StoredSchema[]>();
   readonly idOf = new Map<string, number>();
-  /** Stays after the context is deleted: records may still have its ids. */
+  /** Kept after the context is deleted, because records may still refer to its ids. */
   maxId = 0;
   isListed = false;
 }
@@ -36,7 +36,9 @@ export class RegistryState {
   readonly #contexts = new Map<string, Context>();
   /** By the subject and version that others refer to. */
   readonly #referrers = new Map<string, Set<StoredSchema>>();
-  /** By GUID, built at the first request: few clients ask for one, and it takes a while for many schemas. */
+  /**
+   * The index by GUID. It is built on first use, because few clients need it and building it is slow with many schemas.
+   */
   #byGuid: Map<string, Set<StoredSchema>> | null = null;
   #unindexed: Set<StoredSchema> | null = null;
   readonly #configs = new Map<string | null, RegistryConfig>();
@@ -93,7 +95,7 @@ export class RegistryState {
     return (this.#subjects.get(subject) ?? []).filter((one) => isWanted(one, deleted));
   }
 
-  /** A version of a subject, or its newest one that is not deleted. */
+  /** Returns a version of a subject. "latest" means the newest version that is not deleted. */
   version(
     subject: string,
     version: number | "latest",
@@ -150,7 +152,10 @@ export class RegistryState {
     }
   }
 
-  /** The id that a schema has in a context, or had there: data may still name it, and no other schema gets it. */
+  /**
+   * The current or former id of a schema in a context. A former id is never given to another schema, because data may
+   * still refer to it.
+   */
   idOf(content: Content, context: string): number | undefined {
     const found = this.#contexts.get(context);
     const key = contentKey(content);
@@ -165,8 +170,8 @@ export class RegistryState {
   }
 
   /**
-   * A record of the greatest ids of all contexts. Compaction removes schemas that were deleted or replaced, and with
-   * them the proof that their ids were used.
+   * A record with the highest id of each context. It is needed because compaction removes deleted and replaced schemas,
+   * which leaves no trace that their ids were used.
    */
   get usedIds(): RegistryRecord {
     const maxIds = Object.fromEntries([...this.#contexts].map(([name, { maxId }]) => [name, maxId]));
@@ -227,7 +232,7 @@ export class RegistryState {
       : inScope(this.#modes, subject)[0] ?? "READWRITE";
   }
 
-  /** The named context and those of its subjects that have their own modes. */
+  /** Returns the given context, and its subjects that have a mode of their own. */
   withModesIn(context: string): (string | null)[] {
     return [...this.#modes.keys()].filter((one) => contextOf(one ?? "") === context);
   }
@@ -285,7 +290,8 @@ export class RegistryState {
     const same = byId.get(schema.id)!.filter((one) => one !== schema);
     if (same.length > 0) byId.set(schema.id, same);
     else byId.delete(schema.id);
-    // Its references may now be replaced. The same text would then be another schema, which needs another id.
+    // The referenced schemas may now be replaced. The same text would then be a different schema, which needs a
+    // different id.
     if (same.length === 0 && schema.references.length > 0 && idOf.get(contentKey(schema)) === schema.id) {
       idOf.delete(contentKey(schema));
     }
@@ -296,7 +302,10 @@ export class RegistryState {
   }
 }
 
-/** A key that is equal for equal schemas. Most schemas have only their text, which is then not copied. */
+/**
+ * Returns a key that is equal for equal schemas. Most schemas consist only of text; the text then serves as the key
+ * without being copied.
+ */
 function contentKey({ schemaType, schema, references, metadata, ruleSet }: Content): string {
   if (schemaType === "AVRO" && references.length === 0 && metadata === null && ruleSet === null) {
     return schema;

@@ -36,7 +36,10 @@ export function contextOf(subject: string): string {
   return parseSubject(subject).context;
 }
 
-/** The subject of a reference from a schema in `context`: a subject without an explicit context is in `context`. */
+/**
+ * Resolves the subject of a reference made by a schema in `context`. A subject without an explicit context belongs to
+ * `context`.
+ */
 export function subjectSeenFrom(context: string, subject: string): string {
   const parsed = parseSubject(subject);
   return parsed.context === DEFAULT_CONTEXT ? subjectText({ ...parsed, context }) : subject;

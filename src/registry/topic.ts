@@ -31,7 +31,7 @@ const CHECK_INTERVAL_MS = 2;
 export interface TopicParts {
   readonly loop: Loop;
   readonly logger?: Pick<Logger, "warn">;
-  /** For reading: no long poll may delay it. */
+  /** The client for reads. It must not be blocked by a long poll. */
   readonly reading: () => Cluster;
   /** For the coordinator, the controller and writing. */
   readonly writing: () => Cluster;
@@ -47,7 +47,7 @@ interface Writer {
 export class SchemasTopic {
   readonly #parts: TopicParts;
   #state = new RegistryState();
-  /** The state that is being loaded: it lacks schemas until the end of the topic is reached for the first time. */
+  /** The state that is being loaded. It is incomplete until the end of the topic is reached for the first time. */
   #coming = new RegistryState();
   readonly #follower: TopicFollower;
   readonly #reads = new SharedRuns(() => this.#readToEnd());
@@ -91,7 +91,7 @@ export class SchemasTopic {
     try {
       await this.#follower.read(this.#parts.reading());
     } catch (error) {
-      // The first schema creates the topic.
+      // The topic may be missing, because it is created when the first schema is registered.
       if (!(error instanceof BrokerError) || error.code !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw error;
     }
     this.#state = this.#coming;
@@ -108,8 +108,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Whether the last records that this node has sent are committed. After a failed write this is certain once the node
-   * has initialized the transactional id again.
+   * Whether the last records that this node sent are committed. After a failed write, the result is reliable only once
+   * the node has initialized the transactional id again.
    */
   get hasWritten(): boolean {
     return this.#written?.isRead === true;

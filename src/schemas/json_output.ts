@@ -21,14 +21,15 @@ const BIGINT = "\ud800";
 /** An anomaly in data that could still be shown. */
 export interface Remark {
   readonly text: string;
-  /** Whether the data break their schema. Otherwise they are valid, and only their JSON is unusual. */
+  /** Whether the data violate their schema. If false, the data are valid and only their JSON is unusual. */
   readonly isBreach: boolean;
 }
 
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
-   * For {@link decodeValue} all 64-bit integers are numbers, or marked as bigints. For a check, the JSON is never read.
+   * "value" is for {@link decodeValue}: all 64-bit integers are written as numbers or marked as bigints. With "check",
+   * the JSON is never read.
    */
   purpose: "text" | "value" | "check" = "text";
   /** The largest JSON of one key or value. */
@@ -46,7 +47,8 @@ export class JsonOutput extends ByteWriter {
       this.#checkSize();
       return this.#remark;
     } catch (error) {
-      // The reader counts from the beginning of its buffer, which may have other records.
+      // Removes the position from the message. The reader counts from the start of its buffer, which may contain other
+      // records.
       const reason = messageOf(error).replace(/ (?:ending )?at \d+:/, ":");
       throw error instanceof SchemaError ? error : new SchemaError(this.path.describe(reason));
     }
@@ -115,7 +117,7 @@ export class JsonOutput extends ByteWriter {
   }
 }
 
-/** The JSON text of a record's data. Throws {@link SchemaError} when they break the schema. */
+/** The JSON text of a record's data. Throws {@link SchemaError} when the data violate the schema. */
 export function decodeText(
   schema: Schema,
   data: Uint8Array,

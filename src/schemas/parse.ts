@@ -1,4 +1,4 @@
-/** Finds the parser for a schema type. Parsers are large, so each is loaded for its first schema. */
+/** Finds the parser for a schema type. Parsers are large, so each is loaded on first use. */
 
 import type { ParseSchema, SchemaType } from "./schema.ts";
 import { SCHEMA_TYPES, SchemaError } from "./schema.ts";

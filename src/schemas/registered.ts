@@ -4,7 +4,7 @@ import type { SchemaSource } from "./schema.ts";
 import type { SchemaName } from "./wire_format.ts";
 
 export interface RegisteredSchema {
-  /** Whether it is a version of this subject that was not deleted. */
+  /** Whether the schema is a non-deleted version of this subject. */
   isOf(subject: string): boolean;
 }
 
@@ -14,8 +14,8 @@ export type Inspection =
   | { readonly problem: string; readonly isAtLimit: boolean };
 
 /**
- * One of three requests, in this order: for the schema that records refer to, to register a text, or for the newest
- * version.
+ * A request of one of three kinds, checked in this order: look up the schema that records refer to, register a schema
+ * text, or get the newest version.
  */
 export interface SchemaQuestion {
   readonly subject: string;

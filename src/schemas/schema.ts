@@ -7,7 +7,10 @@ import type { EditTags } from "./tags.ts";
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
-/** The largest JSON of one key or value. A few bytes can stand for any number of values. */
+/**
+ * The maximum size of the JSON of one key or value. A limit is needed, because a few bytes can decode to any number of
+ * values.
+ */
 export const MAX_JSON_BYTES = 64 * 1024 * 1024;
 
 /** An invalid schema, or data that do not match it. The message says what is wrong and what was expected. */
@@ -61,7 +64,9 @@ export interface Schema<Model = unknown> {
   recordNameIn?(data: Uint8Array): string;
   /** The names of the fields of a record, or of the first message. */
   readonly fieldNames: readonly string[];
-  /** A problem for which a registry may refuse a schema that is still usable. Null or left out when there is none. */
+  /**
+   * A defect that leaves the schema usable, but for which a registry may reject it. Null or omitted when there is none.
+   */
   readonly flaw?: string | null;
   /** The canonical text with the tags that `edit` returns for each record and field. */
   withTags(edit: EditTags): string;

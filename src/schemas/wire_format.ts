@@ -10,7 +10,7 @@ import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
 /** Data with the id of their schema. */
 export type RecordPart = "key" | "value";
 
-/** The id that a schema has in its registry, or the GUID that it has in all of them. */
+/** Either the id of a schema in its registry, or its GUID, which is the same in all registries. */
 export type SchemaName = number | string;
 
 /** A key or value that was written with a schema. */
@@ -42,7 +42,7 @@ export function schemaDataOf(
   headers: Headers,
 ): SchemaData | null {
   if (bytes === null) return null;
-  // The last header counts, as in Confluent's clients: a copied record may still have the original's header.
+  // The last header wins, as in Confluent's clients, because a copied record may still have the header of the original.
   for (let at = headers.length - 1; at >= 0; at--) {
     const { key, value } = headers[at]!;
     const named = key === SCHEMA_HEADERS[part] && value !== null ? withName(value) : null;
@@ -86,7 +86,10 @@ export function withId(id: number, data: Uint8Array): Uint8Array {
   return concatenate([Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id), data]);
 }
 
-/** The data as programs without a registry write them: for Protobuf, the leading message indexes are removed. */
+/**
+ * Returns the data in the form that programs without a registry write. For Protobuf, this removes the leading message
+ * indexes.
+ */
 export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
   if (type !== "PROTOBUF") return data;
   const reader = new ByteReader(data);

@@ -1,4 +1,4 @@
-/** Delegation tokens (KIP-48): a public id, and as its password an HMAC that only the cluster can make. */
+/** Delegation tokens (KIP-48). A token has a public id. Its password is an HMAC that only the cluster can compute. */
 
 import { createHmac } from "node:crypto";
 import { ANONYMOUS, type Principal, principalText } from "./principal.ts";

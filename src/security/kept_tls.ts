@@ -1,7 +1,7 @@
 /**
- * The TLS context of a server or client, from configs and files that may change while it is in use. New connections
- * get the newest certificate, and existing ones stay. An unusable certificate is reported once, and the last good one
- * stays in use.
+ * The TLS context of a server or client, built from configs and files that may change at run time. New connections get
+ * the newest certificate; existing connections stay open. An unusable certificate is reported once, and the last good
+ * certificate stays in use.
  */
 
 import { X509Certificate } from "node:crypto";

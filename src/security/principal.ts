@@ -11,8 +11,8 @@ export interface Principal {
 export const ANONYMOUS: Principal = { type: "User", name: "ANONYMOUS" };
 
 /**
- * A component of this node, which may do everything. Only this object itself counts, so no login, certificate or
- * forwarded request can claim to be it.
+ * The principal of this node's own components, which may do everything. It is compared by object identity, so no login,
+ * certificate or forwarded request can impersonate it.
  */
 export const NODE: Principal = { type: "Node", name: "self" };
 

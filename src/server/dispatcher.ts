@@ -40,10 +40,10 @@ export interface Dispatched {
   readonly result: unknown;
 }
 
-/** Where a request comes from, and the event loop that it shares with others. */
+/** The connection that a request came from, and the shared event loop. */
 export interface Origin {
   readonly connection: ConnectionInfo;
-  /** When its last byte was read, in monotonic milliseconds. */
+  /** When the last byte of the request was read, in monotonic milliseconds. */
   readonly receivedMs: number;
   readonly loop: Loop;
 }
@@ -89,7 +89,7 @@ interface Called {
 function* decodeAndCall(reader: ByteReader, called: Called): Steps<unknown> {
   const { handler: { api }, context } = called;
   const body = yield* stepwiseCodecOf(api.request, context.apiVersion).decode(reader);
-  // The bytes of the request are no longer valid.
+  // If the connection has closed, the bytes of the request are no longer valid, so the handler is not called.
   return context.connection.closed ? NO_RESPONSE : callHandler(body, called);
 }
 
@@ -112,7 +112,7 @@ function callHandler(body: unknown, called: Called): unknown {
   }
 }
 
-/** Runs steps that read the bytes of the request: until they end, the connection starts no other request. */
+/** Runs steps that read the bytes of the request. The connection starts no other request until the steps end. */
 function runWithRequest(steps: Steps<unknown>, { handler, context: { connection }, loop }: Called): unknown {
   return runSteps(steps, { loop, what: handler.api.name, hold: () => connection.keepRequest?.() });
 }

@@ -1,6 +1,6 @@
 /**
- * One entry for each API that a listener serves: the versions and the handler. ApiVersions is built from these
- * entries, so it never advertises more.
+ * One entry for each API that a listener serves, with its versions and its handler. ApiVersions is built from these
+ * entries, so it advertises only what is served.
  */
 
 import { assert } from "../core/assert.ts";
@@ -34,16 +34,16 @@ export interface ConnectionInfo {
   /** Logs that a handler failed. Returns false if the connection must close; the caller then rethrows the error. */
   survives(error: unknown, api: Api): boolean;
   /**
-   * Keeps the request's bytes valid, and starts no other request, until the returned function is called. A connection
-   * that closes does not keep them, so check {@link closed} first. Only connections that read from a socket have this
+   * Keeps the request's bytes valid and blocks other requests until the returned function is called. The bytes become
+   * invalid if the connection closes, so check {@link closed} first. Only connections that read from a socket have this
    * method.
    */
   keepRequest?(): () => void;
   /** Reads no requests for this time; responses are still sent. */
   mute(durationMs: number): void;
   /**
-   * Calls `task` once when the connection has closed, or at once if it has. Call the returned function to cancel:
-   * connections live long, and a task keeps its request in memory.
+   * Calls `task` once when the connection closes, or immediately if it is already closed. Call the returned function to
+   * cancel the task. Otherwise it keeps its request in memory for the long life of the connection.
    */
   onClose(task: () => void): () => void;
 }
@@ -65,10 +65,10 @@ export const NO_RESPONSE = Symbol("no response");
 type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
- * Answers one request: at once, later, or in steps between which other requests run. Steps may end with the promise
- * of an answer. The record batches of a Produce request are views of the receive buffer, which the next read reuses:
- * they are valid until the handler returns or first awaits. The steps of a handler whose {@link Overlap} is "same"
- * may read them to the end, unless the connection has closed by then. All other parts of the request belong to the
+ * Handles one request. It responds immediately, later, or in steps between which other requests run. Steps may end with
+ * a promise of the response. The record batches of a Produce request are views of the receive buffer, which the next
+ * read reuses. They are valid until the handler returns or first awaits. If the handler's {@link Overlap} is "same",
+ * they stay valid until its last step, unless the connection closes. All other parts of the request belong to the
  * handler.
  */
 export type Handle<A extends Api> = (
@@ -97,7 +97,9 @@ export interface Handler {
    */
   readonly advertisedMin: number;
   readonly overlap: Overlap;
-  /** Whether ApiVersions lists it for Sluice's own clients only, because Kafka does not serve it there. */
+  /**
+   * Whether ApiVersions lists the API only for Sluice's own clients, because Kafka does not serve it on this listener.
+   */
   readonly isOwn: boolean;
   // deno-lint-ignore no-explicit-any -- each entry's own types are checked where it is made, in handler()
   readonly handle: (request: any, context: RequestContext) => any;

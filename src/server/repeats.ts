@@ -13,7 +13,10 @@ interface Logged {
 export class Repeats {
   readonly #logged = new Map<string, Logged>();
 
-  /** Null when a message must not be logged now; otherwise how often its kind was suppressed since the last one. */
+  /**
+   * Returns null if the message must be suppressed. Otherwise returns how many messages of this kind were suppressed
+   * since the last one was logged.
+   */
   next(kind: string, nowMs: number): number | null {
     const last = this.#logged.get(kind);
     if (last !== undefined && nowMs - last.atMs < QUIET_MS) {

@@ -40,7 +40,7 @@ export interface ServerLimits extends AdmissionLimits {
   readonly maxUnsentBytes?: number;
   /** connections.max.idle.ms */
   readonly maxIdleMs: number;
-  /** The most requests of one connection in progress. */
+  /** The maximum number of requests in progress on one connection. */
   readonly maxInFlight: number;
   /** max.connection.creation.rate; unlimited by default. */
   readonly acceptRate?: AcceptRate;
@@ -58,19 +58,19 @@ export interface ServerOptions {
 /** How one listener is served. */
 export interface ServeOptions {
   /**
-   * For a listener that only nodes of the cluster use: its connections have no limits. Each carries the requests of
-   * many clients, which do not wait for each other.
+   * Disables the connection limits, for a listener that only cluster nodes use. Each such connection carries the
+   * requests of many clients, and these requests do not wait for each other.
    */
   readonly unlimited?: boolean;
   /** The login of the listener; none by default. */
   readonly login?: ListenerLogin | null;
-  /** The principal of its clients without a login; ANONYMOUS unless set. */
+  /** The principal of clients that do not log in; ANONYMOUS by default. */
   readonly principal?: Principal;
   /** Maps client certificates to principals; none by default. */
   readonly name?: NameCertificate | null;
 }
 
-/** How many connections are accepted or closed, or login requests handled, in one turn of the event loop. */
+/** How many accepts, closes and login requests are handled in one turn of the event loop. */
 const NEWCOMERS_PER_TURN = 4;
 /** How many failed logins of a listener are logged in detail; the rest is only counted. */
 const MAX_REFUSALS_PER_SECOND = 20;
@@ -149,7 +149,7 @@ export class Server {
     void this.#acceptAll(name, listener, shared);
   }
 
-  /** Closes a listener. Its connections stay open or, with `ends`, close after their last response. */
+  /** Closes a listener. Its connections stay open, unless `ends` is set: then they close after their last response. */
   unbind(name: string, { ends }: { readonly ends: boolean }): void {
     this.#listeners.get(name)?.close();
     this.#listeners.delete(name);
@@ -191,7 +191,7 @@ export class Server {
         if (!await this.#waitForRate(name, stream)) return;
         this.#admit(name, stream, shared);
       } catch (error) {
-        // Most often the process has too many open files; connections that close will free some.
+        // Usually the process has too many open files. A retry can succeed after some connections have closed.
         this.#options.logger.warn("could not accept a connection", {
           listener: name,
           reason: messageOf(error),
@@ -248,14 +248,16 @@ export class Server {
     void connection.run().then(() => this.#forget(connection));
   }
 
-  /** The connection counts for the limits, including one more connection on this listener. */
+  /** Counts the connections for the limit checks, including one new connection on this listener. */
   #countWith(listener: string): { readonly overListener: number; readonly count: number } {
     let count = 1;
     for (const open of this.#limited.values()) count += open;
     return { overListener: (this.#limited.get(listener) ?? 0) + 1, count };
   }
 
-  /** A connection above the limits. It is closed unless its first request comes soon and is from a broker. */
+  /**
+   * Handles a connection above the limits. It is closed unless its first request arrives soon and comes from a broker.
+   */
   #onlyBroker(
     stream: Connection,
     identity: { readonly id: number; readonly listener: string },

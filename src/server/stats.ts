@@ -1,4 +1,4 @@
-/** The counters of one server, which metrics are made of. */
+/** The counters of one server, from which metrics are computed. */
 
 import { Repeats } from "./repeats.ts";
 import { Histogram } from "../metrics/histogram.ts";
@@ -8,9 +8,9 @@ import type { Api } from "../protocol/schema.ts";
 
 /** The timestamps of a request, in monotonic milliseconds. */
 export interface RequestTimes {
-  /** Its last byte was read. */
+  /** When the last byte of the request was read. */
   readonly receivedMs: number;
-  /** Its handler was called. */
+  /** When the handler was called. */
   readonly startedMs: number;
   /** When the handler returned, with a response or a promise. */
   readonly handledMs: number;

@@ -9,15 +9,15 @@ function isPromise(value: unknown): value is PromiseLike<unknown> {
 }
 
 /**
- * Returns the result of an operator's function. Throws for a promise: it would pass every filter, and the next operator
- * would get it as a value.
+ * Returns the result of an operator's function. Throws if the result is a promise, because a promise would pass every
+ * filter and reach the next operator as a value.
  */
 export function settled<T>(result: T, operator: string): T {
   if (isPromise(result)) refusePromise(result, `the result of ${operator}`);
   return result;
 }
 
-/** Throws for a promise: nothing would wait for it or handle its errors. */
+/** Throws if the value is a promise, because nothing would await it or handle its errors. */
 export function refusePromise(value: unknown, what: string): void {
   if (!isPromise(value)) return;
   value.then(undefined, () => {});

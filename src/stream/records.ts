@@ -27,7 +27,10 @@ export function copyOfRecord<R extends Pick<SourceRecord, "key" | "value" | "hea
   return { ...record, key: copyOf(record.key), value: copyOf(record.value), headers };
 }
 
-/** As {@link copyOfRecord} for a record that may be a view: a spread would miss its getters. */
+/**
+ * Like {@link copyOfRecord}, for a record that may be a view. The fields are listed explicitly, because a spread would
+ * skip the view's getters.
+ */
 export function ownedRecord({ offset, timestamp, key, value, headers }: SourceRecord): SourceRecord {
   return copyOfRecord({ offset, timestamp, key, value, headers });
 }
@@ -40,7 +43,7 @@ export interface SinkRecord {
   readonly headers: readonly Header[];
   /** For changelogs, the partition of the task; in other topics the key determines the partition. */
   readonly partition?: number | undefined;
-  /** Determines the partition instead of the key, so that all windows of a key are in the same one. */
+  /** Used instead of the key to select the partition, so that all windows of a key are in the same partition. */
   readonly partitionKey?: Uint8Array | undefined;
   /** The program's choice among `count` partitions. */
   readonly partitioner?: ((count: number) => number) | undefined;

@@ -51,13 +51,16 @@ export interface WindowRow<V, K> extends StoreRow<V, K> {
   readonly end: number;
 }
 
-/** The committed rows of a store, in whichever instance they are. Lists have up to `limit` rows: 1,000 unless set. */
+/** The committed rows of a store, from all instances. Lists have at most `limit` rows, 1,000 by default. */
 export interface QueriedStore<V, K> {
   /** For a store with a history, `asOfMs` is the time to look at. */
   get(key: K, options?: { readonly asOfMs?: number }): Promise<V | null>;
   /** The rows from one key to another, both included, in the order of the bytes of their keys. */
   range(options?: { readonly from?: K; readonly to?: K; readonly limit?: number }): Promise<StoreRow<V, K>[]>;
-  /** The windows that start in a time range, or the sessions that end in it; of one key, or of all keys. */
+  /**
+   * The windows that start in a time range, or the sessions that end in it. Covers one key, or all keys if `key` is
+   * omitted.
+   */
   windows(
     options?: {
       readonly key?: K;

@@ -65,7 +65,8 @@ export class DiskRelease {
       confirmedTo = to;
       const end = Math.min(to, offset, log.copiedTo);
       if (log.isBusy || log.truncations !== truncations || end <= log.logStartOffset) return;
-      // Local segments may end at different offsets than the stored segments.
+      // Rounds down to the start of a local segment, because local segments may end at different offsets than stored
+      // segments.
       const whole = end === offset ? end : log.segments.list[log.segments.indexOf(end)]!.baseOffset;
       log.expireTo(whole, log.config.fileDeleteDelayMs);
     }

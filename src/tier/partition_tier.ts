@@ -69,11 +69,11 @@ export interface TierOwner {
   /** Whether this broker leads the partition for certain. */
   readonly isLeader: () => boolean;
   /**
-   * Whether this broker has led the partition without remote storage until now. Then nothing can be missing from the
-   * store: its earlier content was given up.
+   * Whether this broker has led the partition without remote storage until now. If so, nothing can be missing from the
+   * store, because any earlier content was abandoned.
    */
   readonly isNew: boolean;
-  /** Whether the log is empty although the partition has had a leader before: its disk may have been lost. */
+  /** True if the log is empty although the partition has had a leader before. The disk may then have been lost. */
   readonly mayBeLost: boolean;
   /** Called when requested records have arrived, or cannot be read. */
   readonly onCome: () => void;
@@ -96,7 +96,10 @@ export class PartitionTier {
   readonly #damage: StoreDamage;
   readonly #schedule: ListingSchedule;
   readonly #release: DiskRelease;
-  /** Where the log ended when this broker began to lead; Infinity once {@link #reconcile} has compared it. */
+  /**
+   * The log end offset when this broker became leader. Set to Infinity once {@link #reconcile} has compared the log
+   * with the store.
+   */
   #ledFrom: number;
   /** The stored records below this offset were given up when remote storage was turned off. */
   readonly #givenUpTo: number;
@@ -144,7 +147,7 @@ export class PartitionTier {
       onCome: () => owner.onCome(),
       onFailed: (error) => {
         logger.warn("could not read from remote storage", { partition: this.#name, reason: error.message });
-        // An object may be truncated. A listing would show that.
+        // Schedules a listing, which shows whether an object is truncated.
         if (this.#isLoaded) this.#schedule.onDoubt();
       },
     });
@@ -180,7 +183,10 @@ export class PartitionTier {
     return this.#schedule.hasMissed;
   }
 
-  /** Whether the partition may end beyond its empty log. Nothing may be appended until the store has responded. */
+  /**
+   * Whether the partition may have stored records beyond the end of its empty log. If so, nothing may be appended until
+   * the store has responded.
+   */
   get isEndUnknown(): boolean {
     return this.#isEndUnknown;
   }
@@ -226,7 +232,10 @@ export class PartitionTier {
     return Math.max(this.#stored.start, this.#givenUpTo);
   }
 
-  /** The offsets from the partition's start on that neither the store nor the disk has. Reads of them fail. */
+  /**
+   * The offset ranges after the partition's start that are neither in the store nor on the disk. Reads of these offsets
+   * fail.
+   */
   get #gaps(): OffsetRange[] {
     return gapsIn(this.#inForce, { from: this.startOffset, to: this.#owner.log.logStartOffset });
   }
@@ -234,7 +243,7 @@ export class PartitionTier {
   /** The gaps, and the offsets before the partition's start whose deletion is not recorded. */
   get missing(): OffsetRange[] {
     const [first] = this.#inForce;
-    // Kafka records its deletions elsewhere.
+    // Detects segments that Kafka stored, because Kafka does not record its deletions in the store.
     const isOfKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
     if (!this.#isLoaded || isOfKafka || this.#context.isFollowing) return this.#gaps;
     return gapsIn(this.#inForce, { from: this.#start, to: this.#owner.log.logStartOffset });
@@ -245,8 +254,8 @@ export class PartitionTier {
   }
 
   /**
-   * The offset after the last record that has been in the store since this broker became leader; -1 when there was
-   * none.
+   * The offset after the last record that the store has held at any time since this broker became leader; -1 if there
+   * was none.
    */
   get endOffset(): number {
     return this.#endOffset;
@@ -295,16 +304,18 @@ export class PartitionTier {
     const { log, isLeader } = this.#owner;
     if (!isLeader()) return;
     await this.#whenReconciled();
-    // Records that producers write meanwhile have to wait, because other partitions are waiting.
+    // Copies only up to the current end offset. Records produced in the meantime must wait, so that other partitions
+    // get their turn.
     const { logEndOffset } = log;
     try {
       await this.expire();
       await this.#repair();
-      // An orphan may be the only copy of missing records, or of those that only this disk has.
+      // Keeps orphans if records are missing or exist only on this disk, because an orphan may be the only stored copy
+      // of them.
       const keepsOrphans = this.missing.length > 0 || uncopiedSegments(log).length > 0;
       await this.#stored.removeNeedless({ keepsOrphans });
     } finally {
-      // A bucket may deny removals, and the disk must not fill up because of that.
+      // Copies even if the steps above failed. A bucket may deny removals, and this must not make the disk fill up.
       await this.#copyUpTo(logEndOffset);
     }
   }
@@ -325,11 +336,12 @@ export class PartitionTier {
     this.reads.clear();
     this.#isLoaded = true;
     if (isFollowing) return this.#beginLog(this.#start);
-    // Reads continue in a store that this node cannot write to. The node's next task reports the write failure.
+    // Ignores store errors, so that reads still work when this node cannot write to the store. The node's next task
+    // reports the write failure.
     if (this.#owner.isLeader()) await this.#whenReconciled().catch(exceptOfStore);
   }
 
-  /** The state for the functions that do parts of the work. The log may have moved since the last call. */
+  /** The state that is passed to helper functions. It is built on each call, because the log may have moved. */
   get #parts() {
     return {
       ...this.#context,
@@ -355,7 +367,7 @@ export class PartitionTier {
       await this.#context.rights.confirm();
     } catch (error) {
       if (error instanceof NotWriterError) {
-        // The other writer may remove any object.
+        // The log must be reconciled again, because the other writer may remove any object.
         this.#isReconciled = false;
         this.#schedule.onInterrupted();
         this.#use();
@@ -371,8 +383,8 @@ export class PartitionTier {
       throw new StoreError(`${this.#name} may have another leader`);
     }
     await discardDiverging(this.#parts);
-    // After an unclean election the log may end before the partition's start, and its next records would count as
-    // deleted. So the partition's start moves back to the end of the log.
+    // Moves the partition's start back to the end of the log. After an unclean election the log may end before the
+    // partition's start, and new records would then count as deleted.
     if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
     this.#ledFrom = Infinity;
     await this.#stored.raiseStart(this.#givenUpTo);
@@ -383,7 +395,7 @@ export class PartitionTier {
 
   /**
    * A former leader may have deleted local segments that the store does not list yet. Until the store lists them, reads
-   * must fail instead of reporting them as deleted.
+   * must fail instead of reporting these records as deleted.
    */
   #requireWhole(): void {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
@@ -418,7 +430,7 @@ export class PartitionTier {
   async copyNext(): Promise<boolean> {
     const { log } = this.#owner;
     if (!this.#isReconciled) return false;
-    // The log may have moved to another directory, or begin later now.
+    // The log may have moved to another directory, or its start offset may have advanced.
     this.#use();
     const copied = await copyNextSegment(log, this.#parts);
     if (copied === null || this.#isClosed) return false;
@@ -426,7 +438,7 @@ export class PartitionTier {
     this.#copies.copiedBytes += copied.sizeBytes;
     this.#stored.add(copied);
     this.#use();
-    // Otherwise the segment would be copied again and again.
+    // The copy must advance `copiedTo`. Otherwise the same segment would be copied again and again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
       `${this.#name}: the upload up to offset ${copied.endOffset} is ignored because of its leader epochs`,
@@ -444,8 +456,9 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the log's start offset to the store's. A former leader must not do this: the offsets that its successor has
-   * deleted would count as replicated, and so would its own records at those offsets, which no other replica has.
+   * Raises the log's start offset to the store's start offset. A former leader must not do this. The offsets that its
+   * successor has deleted would count as replicated, including the former leader's own records at those offsets, which
+   * no other replica has.
    */
   #beginLog(offset: number): void {
     const { log, isLeader } = this.#owner;
@@ -464,7 +477,7 @@ export class PartitionTier {
     if (this.missing.length === 0) return;
     await this.#whenReconciled();
     for (const range of this.missing) {
-      // Such batches only wait for their manifest.
+      // These batches are not lost; only their manifest has to be rebuilt.
       if (this.#damage.mayRepair({ inForce: this.#inForce, missing: [range] })) {
         throw new StoreError(`${this.#name}: the records from offset ${range.from} on are being repaired`);
       }
@@ -496,7 +509,7 @@ export class PartitionTier {
         const stretch = await this.reads.stretchAt(offset);
         const wanted = { timestampMs, startOffset: offset };
         const found = await recordInBatches(stretch.bytes, wanted, this.#context.platform);
-        // The first such record may be among the missing ones.
+        // If the result directly follows a gap, the first matching record may be one of the missing records.
         if (typeof found === "object" && this.#gaps.some((gap) => gap.to === found?.offset)) {
           return "storage-error";
         }
@@ -520,7 +533,7 @@ export class PartitionTier {
   }
 
   #use(): void {
-    // By now another tier, or no tier, may be responsible for reporting what is copied.
+    // A closed tier reports nothing. Another tier, or none, may now be responsible for reporting the copied offsets.
     if (this.#isClosed) return;
     const { log } = this.#owner;
     // The log of a following node knows the epochs of the other cluster only up to its own end offset.

@@ -42,16 +42,16 @@ export interface SegmentCopy {
 }
 
 /**
- * Resolves when the copy is durable and has its manifest; null when it is not wanted any more. The objects of a failed
- * copy are removed, at once or, when the process ends or the store fails, by a later sweep. Throws StoreError, and
- * DiskError of the log.
+ * Resolves when the copy is durable and has its manifest, or with null when the copy is no longer wanted. The objects
+ * of a failed copy are removed immediately. If the process ends or the store fails, a later sweep removes them. Throws
+ * StoreError, and DiskError of the log.
  */
 export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promise<TieredSegment | null> {
   const { partition, segment, log, log: { truncations } } = copy;
   const endOffset = log.endOf(segment);
-  // Its records may also be deleted meanwhile.
+  // The segment's records may also be deleted during the copy.
   const isWanted = () => log.truncations === truncations && log.logStartOffset < endOffset && copy.isWanted();
-  // A segment that the disk has corrupted must not be stored: another replica may have it intact.
+  // Does not store a segment that is corrupt on this disk, because another replica may have an intact copy.
   const { fault, lastCrc } = await scanned(copy);
   if (fault !== null) {
     log.noteDamage(fault, segment.baseOffset);
@@ -68,7 +68,8 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
       return described;
     }
   } catch (error) {
-    // The manifest may have been stored although no response came, and another leader may already rely on the segment.
+    // Keeps the objects if the manifest may have been stored, even without a response. Another leader may already rely
+    // on the segment.
     if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
@@ -109,7 +110,7 @@ async function copyFiles(
 async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy & { readonly id: Uuid }) {
   await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   const endOffset = log.endOf(segment);
-  // Lost records have no epoch. They get the next known one.
+  // Lost records have no epoch, so they are assigned the next known epoch.
   const epochs = log.epochs.entries.filter(({ startOffset }, index) =>
     startOffset < endOffset || index === 0
   );
@@ -120,8 +121,8 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
       new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
-    // Includes transactions whose markers come later. The next leader may have a log that begins before such a marker,
-    // and then it does not know that records here belong to that transaction.
+    // Includes transactions whose markers are in later segments. The next leader's log may begin before such a marker.
+    // That leader would then not know that records in this segment belong to the transaction.
     transaction: TxnIndex.of(abortedTransactions(log, segment.baseOffset, { endOffset })).encode(),
   };
   const { indexes, ranges } = joinIndexes(parts);

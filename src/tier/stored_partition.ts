@@ -40,7 +40,9 @@ export interface StoredPartition extends Manifests {
   readonly endOffset: number;
 }
 
-/** Reads the partitions in a topic's folder, ascending, as one history has them. Throws StoreError. */
+/**
+ * Reads the partitions in a topic's folder in ascending order, using only the objects of `history`. Throws StoreError.
+ */
 export async function readStoredTopic(
   store: ObjectStore,
   folder: string,

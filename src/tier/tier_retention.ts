@@ -28,7 +28,7 @@ export async function retainedFrom(
 /** The partition's segments: those in the store, then those that are only on the disk. */
 function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   for (const part of stored) {
-    // Stored segments after a gap are on the disk as well, and must not count twice.
+    // Skips stored segments after a gap. They are also on the disk and must not be counted twice.
     if (part.from > log.copiedTo) continue;
     const newest = part.segment.maxTimestampMs;
     yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };

@@ -1,14 +1,14 @@
-/** How long work on a store may take before other nodes may clean up after it. */
+/** Time limits for work on a store. After these times, other nodes may clean up the leftovers of that work. */
 
 export interface TierTimes {
   /** The timeout of a copy. */
   readonly copyMs: number;
   /**
-   * How often a leader lists the objects of a partition. Objects that belong to no segment in two listings are orphans,
-   * so this must be longer than a copy plus the last request of an aborted copy.
+   * The interval at which a leader lists the objects of a partition. An object that belongs to no segment in two
+   * listings is an orphan. So the interval must be longer than a copy plus the last request of an aborted copy.
    */
   readonly sweepMs: number;
-  /** How long a store may take until it lists an object that it has. */
+  /** The maximum delay before a stored object appears in listings. */
   readonly listingMs: number;
 }
 

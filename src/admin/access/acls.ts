@@ -102,7 +102,7 @@ export const listAcls = operation({
   async run(cluster, { user, resources = [] }) {
     const principals = user === undefined ? [null] : storedNames(user);
     const everything = { host: null, operation: AclOperation.ANY, permissionType: PermissionType.ANY };
-    // An ACL may match several of the resources.
+    // Removes duplicates, because one ACL may match several of the resources.
     const found = new Map<string, Acl>();
     for (
       const resource of (resources.length === 0 ? [parseResource("any")] : resources).flatMap(storedResources)
@@ -146,12 +146,12 @@ export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
   if (operations.includes(AclOperation.ANY)) {
     throw new UsageError('the operation "any" is only for filters; expected "all"');
   }
-  // Brokers would store such ACLs, as Kafka does, but no client ever matches them.
+  // Rejects values that no client ever matches. Brokers would store such ACLs, as Kafka does.
   const principal = withType(user);
   if (principal === withType("")) {
     throw new UsageError(`invalid user "${user}"; expected a name, or "*" for everybody`);
   }
-  // Brokers validate ranges.
+  // Address ranges are not checked here, because the brokers validate them.
   if (host !== WILDCARD && !host.includes("/") && parseIp(host) === null) {
     throw new UsageError(
       `invalid host "${host}"; expected an address such as 10.1.2.3, or a range such as 10.0.0.0/8`,

@@ -59,7 +59,10 @@ export const explainAccess = operation({
 
 const isFor = (acl: Acl, principal: string) => acl.principal === principal || acl.principal === EVERYBODY;
 
-/** The decisions for one principal, or with null for each principal that has an ACL on the resource. */
+/**
+ * Yields the decisions for one principal. If `only` is null, yields them for each principal that has an ACL on the
+ * resource.
+ */
 function* decisionSteps(
   index: AclIndex,
   resources: readonly Resource[],
@@ -69,7 +72,7 @@ function* decisionSteps(
   const byText = new Map(resources.map((one) => [resourceText(one), one]));
   for (const text of [...byText.keys()].sort()) {
     const { resourceType, resourceName, patternType } = byText.get(text)!;
-    // A prefix represents the names that have no ACL of their own.
+    // For a prefix, the lookup uses a name that has this prefix but no ACL of its own.
     const acls = index.about(
       resourceType,
       patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,

@@ -57,7 +57,10 @@ export function parseResource(text: string): ResourceWord {
   return { resourceType, resourceName, patternType };
 }
 
-/** The names that filters for a resource match: users by each of their {@link storedNames}, all others unchanged. */
+/**
+ * The resources that a filter must search for. A user resource yields one for each of its {@link storedNames}; any
+ * other resource is returned unchanged.
+ */
 export function storedResources(resource: ResourceWord): ResourceWord[] {
   const { resourceType, resourceName } = resource;
   if (resourceType !== ResourceType.USER || resourceName === null || resourceName === WILDCARD) {
@@ -83,7 +86,7 @@ function patternText({ resourceName, patternType }: Pattern): string {
   return resourceName.replace(/(\\*)\*$/, "$1$1\\*");
 }
 
-/** A resource as {@link parseResource} reads it. */
+/** Formats a resource in the syntax that {@link parseResource} accepts. */
 export function resourceText(
   { resourceType, resourceName, patternType }: Pattern & Pick<Acl, "resourceType">,
 ): string {

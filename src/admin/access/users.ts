@@ -24,8 +24,8 @@ const credentials = {
 };
 
 /**
- * Throws {@link OperationError} unless the user is new or exists, as expected. Commands check this before they prompt
- * for a password.
+ * Throws {@link OperationError} if a "new" user already exists or an "existing" user does not. Commands check this
+ * before they prompt for a password.
  */
 export async function expectUser(
   cluster: Cluster,

@@ -1,6 +1,6 @@
 /**
- * A cluster as a YAML file. Applying it has three phases: reading checks the file, planning compares it with the
- * cluster and lets the brokers validate each change, and only then the steps run.
+ * A cluster described in a YAML file. The file is applied in three phases. First it is read and checked. Then a plan
+ * compares it with the cluster, and the brokers validate each change. Only then do the steps run.
  */
 
 import { dirname, resolve } from "node:path";
@@ -39,7 +39,7 @@ export const SECTION_NAMES = Object.keys(sections) as SectionName[];
 export interface FileAccess {
   readonly disk: Pick<Disk, "readFile">;
   env(name: string): string | undefined;
-  /** The content of the file, where it is not on the disk: bytes, or an object of the same form. */
+  /** The content to use if the file is not on disk: either bytes, or an object with the structure of the file. */
   readonly content?: object | undefined;
 }
 
@@ -49,7 +49,7 @@ export function readClusterFile(
   { disk, env, content = disk.readFile(path) }: FileAccess,
 ): Planner {
   const root = Field.parse(path, content instanceof Uint8Array ? savedText(path, content) : content);
-  // A failed export leaves an empty file.
+  // An empty file is rejected, because it may be the result of a failed export.
   if (root.isBlank) throw root.invalid('the file is empty; expected a section such as "topics:"');
   const fields = root.fields(SECTION_NAMES);
   const sources = { env, readFile: (other: string) => disk.readFile(resolve(dirname(path), other)) };

@@ -52,7 +52,7 @@ export function configsByName(changes: readonly ConfigChange[]): Record<string, 
   return Object.fromEntries(changes.map(({ name, value }) => [name, value]));
 }
 
-/** The configs as an export has them: numbers and booleans without quotes, and a variable for each secret. */
+/** Formats configs for an export: numbers and booleans have no quotes, and a variable replaces each secret. */
 export function exportedConfigs(entries: readonly ConfigEntry[], variables: Variables): Map<string, unknown> {
   const valueOf = ({ name, value, isSensitive }: ConfigEntry) => {
     if (isSensitive || value === null) return variables.for(name);
@@ -85,7 +85,7 @@ export class WantedConfigs {
     }
   }
 
-  /** The changes for a resource that has these configs of its own. */
+  /** Computes the changes for a resource. `own` lists the configs that are currently set on the resource itself. */
   changesOf(own: readonly ConfigEntry[], options: PlanOptions): PlannedConfig[] {
     const names = new Set(this.#values.keys());
     for (const { name, source } of options.prune ? own : []) {
@@ -107,7 +107,7 @@ export class WantedConfigs {
         (now.value === null ? !value.overwrites(options) : now.value === value.need());
       return stays ? null : { name, value: value.need(), detail: `${name}: new secret` };
     }
-    // An older broker may have a value that the config table rejects.
+    // An unchanged value is not validated, because an older broker may have a value that the config table rejects.
     if (value === now?.value) return null;
     const definition = definitionIn(this.#table, baseName(name));
     const plain = definition === undefined ? value : field!.parsed(() => plainValue(name, definition, value));

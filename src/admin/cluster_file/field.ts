@@ -1,4 +1,4 @@
-/** The values of a cluster file with their lines, so that each error names its place. */
+/** The values of a cluster file with their line numbers, so that each error can report its location. */
 
 import {
   type Alias,
@@ -51,14 +51,14 @@ export class Field {
   /** The root of YAML or JSON text, or of an object. Throws {@link UsageError}. */
   static parse(name: string, content: string | object): Field {
     const lines = new LineCounter();
-    // A carriage return alone ends a line, and the YAML parser does not know that.
+    // Normalizes line endings, because the YAML parser does not treat a lone carriage return as the end of a line.
     const text = typeof content === "string" ? content.replace(/\r\n?/g, "\n") : JSON.stringify(content);
-    // The parser's own check for duplicate keys compares each key with all others.
+    // The parser's check for duplicate keys is disabled, because it compares each key with all others.
     const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
     const source = { name, aliases: aliasesOf(document), lines: typeof content === "string" ? lines : null };
     const [problem] = [...document.errors, ...document.warnings];
     if (problem === undefined) return new Field(source, document.contents, "", 0);
-    // After a colon or a quote, the parser's messages repeat the text.
+    // Cuts the parser's message at the first colon or quote, because the rest repeats text from the file.
     const reason = problem.message.split(/: |"|;/)[0]!.trim();
     throw new Field(source, null, "", problem.pos[0]).invalid(`invalid YAML: ${reason}`);
   }
@@ -93,7 +93,7 @@ export class Field {
     return new OperationError("conflict", `${this.place}: ${reason}`);
   }
 
-  /** The result of `parse`; its errors get the location of this field. */
+  /** Calls `parse`, and adds the location of this field to its errors. */
   parsed<T>(parse: () => T): T {
     try {
       return parse();
@@ -104,7 +104,10 @@ export class Field {
     }
   }
 
-  /** The result of a request. A rejection gets the location of this field and becomes the `cause`. */
+  /**
+   * Awaits a request. If the request is rejected, throws an error with the location of this field and the rejection as
+   * its `cause`.
+   */
   async requested<T>(request: Promise<T>): Promise<T> {
     try {
       return await request;
@@ -114,7 +117,7 @@ export class Field {
     }
   }
 
-  /** A single value as it is written, so that `007` and numbers of 64 bits keep their digits. */
+  /** Returns a scalar exactly as it is written, so that `007` and 64-bit numbers keep their digits. */
   text(): string {
     if (!isScalar(this.#node) || this.isNull) throw this.invalid("expected a single value");
     return this.#node.source ?? String(this.#node.value);
@@ -147,7 +150,7 @@ export class Field {
     if (!isMap(this.#node)) throw this.invalid("expected a map of names and values");
     for (const { key, value } of this.#node.items) {
       const place = this.#child(key, this.#path, key);
-      // Such a key may be the part of a password after a comma.
+      // The error does not quote the key, because the key may be the part of a password that follows a comma.
       if (!isScalar(key) || value === null) {
         throw place.invalid('expected "name: value"; put text with commas or colons in quotes');
       }
@@ -188,7 +191,7 @@ export class Field {
   }
 }
 
-/** In one pass: the library walks the whole document for each alias. */
+/** Resolves all aliases in one pass. The library would walk the whole document for each alias. */
 function aliasesOf(document: Document): Map<Alias, Node | undefined> {
   const anchors = new Map<string, Node>();
   const aliases = new Map<Alias, Node | undefined>();

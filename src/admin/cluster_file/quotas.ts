@@ -33,7 +33,7 @@ function readQuota(field: Field) {
   return { field, entity, limits: Object.fromEntries(limits) };
 }
 
-/** The limits that differ; null removes one. */
+/** Returns the limits that must change. A null value removes the limit. */
 function differences(now: Limits, wanted: Limits, prune: boolean): Map<string, number | null> {
   const names = Object.keys(prune ? { ...wanted, ...now } : wanted);
   return new Map(

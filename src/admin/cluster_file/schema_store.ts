@@ -1,4 +1,7 @@
-/** A schema registry as a cluster file uses it, and a copy in memory on which a plan tries its changes. */
+/**
+ * The schema registry interface for cluster files, and an in-memory copy of a registry on which a plan tests its
+ * changes.
+ */
 
 import { silentLogger } from "../../core/logger.ts";
 import { deleteSubject } from "../../registry/changes/delete.ts";
@@ -57,7 +60,7 @@ export function trialRegistry(
 ): { readonly state: RegistryState; readonly store: SchemaStore } {
   const state = new RegistryState();
   for (const one of versions) {
-    // A file has no metadata and rules, so versions are compared without them.
+    // Versions are compared without metadata and rules, because a cluster file has neither.
     const value = { ...one, metadata: null, ruleSet: null };
     state.apply({ type: "SCHEMA", subject: one.subject, version: one.version, value });
   }

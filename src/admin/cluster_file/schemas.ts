@@ -1,6 +1,6 @@
 /**
- * The section `schemas` of a cluster file. A plan makes each change on a copy of the registry first, which finds
- * existing versions, invalid schemas and incompatible ones by the registry's own rules.
+ * The section `schemas` of a cluster file. A plan first makes each change on a copy of the registry. So the registry's
+ * own rules detect existing versions, invalid schemas and incompatible schemas.
  */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
@@ -81,7 +81,7 @@ function readSubject(subject: string, field: Field, sources: Sources): WantedSub
   };
 }
 
-/** The versions of a registry, and the settings of its subjects and of `more`. */
+/** Reads the versions in a registry, and the settings of its subjects and of the subjects in `more`. */
 async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
   const versions = (await store.versions()).toSorted((a, b) =>
     compareTexts(a.subject, b.subject) || a.version - b.version

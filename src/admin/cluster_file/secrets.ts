@@ -24,7 +24,7 @@ export function fileText(field: Field, sources: Sources): string {
 
 export class Secret {
   readonly #field: Field;
-  /** Null when its variable is not set, which is an error only when the value is needed. */
+  /** Null if the secret's variable is not set. This is an error only when the value is needed. */
   readonly value: string | null;
   readonly #variable: string | undefined;
 
@@ -51,7 +51,7 @@ export class Secret {
   }
 
   /**
-   * Whether to overwrite an existing secret that cannot be compared. Otherwise a note tells the user that the secret is
+   * Returns whether to overwrite an existing secret that cannot be compared. If not, adds a note that the secret is
    * unchanged.
    */
   overwrites({ resetSecrets, note }: PlanOptions): boolean {

@@ -22,7 +22,7 @@ export interface Step {
 /** The cluster that a file is applied to, or exported from. */
 export interface Target {
   readonly cluster: Cluster;
-  /** Opens its schema registry; only called when there are schemas. */
+  /** Opens the cluster's schema registry. Called only if there are schemas. */
   schemas(): Promise<SchemaStore>;
   /** Tells the user about something that was not compared or not exported. */
   note(text: string): void;

@@ -105,7 +105,7 @@ export const resetGroup = operation({
       );
       if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) caller.noteChange();
       const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      // A member has joined since the check.
+      // This error means that a member has joined since the check.
       if (refused?.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) refuseActive(await admin.describe());
       if (refused !== undefined) {
         throw new BrokerError(`reset ${keyOf(refused)} of group "${group}"`, refused.errorCode);

@@ -89,7 +89,7 @@ export const redriveGroup = operation({
 
 type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
 
-/** The position of a record that was given up, and the parts of the record that its dead letter contains. */
+/** A dead letter: the position of the failed record, and the parts of that record that were copied. */
 interface Letter extends TopicPartition {
   readonly offset: number;
   readonly copy: Content;
@@ -229,8 +229,8 @@ class Redrive {
 }
 
 /**
- * Null for other records, and for the dead letters of other groups. A record's own headers come before those of the
- * dead letter.
+ * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group. The original
+ * record's headers come before the dead letter's own headers.
  */
 function letterOf(record: FetchedRecord, group: string): Letter | null {
   const { headers } = record;

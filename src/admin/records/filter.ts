@@ -26,7 +26,7 @@ const MAX_LENGTH = 2_000;
 /** The maximum number of instructions in a regular expression, and the cost of each instruction per character. */
 const MAX_PATTERN_SIZE = 1_000;
 const PATTERN_COST = 4;
-/** The cost of one element of an array, for each character of the filter. */
+/** The cost of visiting one array element, per character of the filter. */
 const ELEMENT_COST = 2;
 
 export interface Filter {

@@ -5,7 +5,10 @@ import { UsageError } from "../../core/errors.ts";
 import { parseExact, printExact, WrittenNumber } from "../../core/text/exact_json.ts";
 import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
 
-/** The work that a filter may do for one record, in characters read: a few milliseconds for each million. */
+/**
+ * The maximum work of a filter for one record, measured in characters read. One million characters take a few
+ * milliseconds.
+ */
 const MAX_COST = 16_000_000;
 
 /** One record while a filter tests it. Its key and value are parsed on first use. */
@@ -89,7 +92,7 @@ export function numberOf(text: string): number | bigint {
   return /^-?\d{16,400}$/.test(text) && !Number.isSafeInteger(Number(text)) ? BigInt(text) : Number(text);
 }
 
-/** Only own fields are visible; a field of null or of a missing value is missing, too. */
+/** Reads an own field, never an inherited one. If the owner is null or missing, the field is missing too. */
 export function fieldOf(owner: unknown, name: unknown): unknown {
   if (owner === null || owner === undefined || typeof name === "object") return undefined;
   const key = String(name);
@@ -128,7 +131,7 @@ export function hasElement(list: readonly unknown[], wanted: unknown): boolean {
   return list.some((one) => strictlyEqual(plain(one), wanted));
 }
 
-/** The methods of text. Their `length` is 2 when they take an argument. */
+/** The string methods. A function's `length` is 2 if the method takes an argument. */
 export const textMethods: Readonly<Record<string, (text: string, argument: string) => unknown>> = {
   includes: (text, part) => text.includes(part),
   startsWith: (text, part) => text.startsWith(part),

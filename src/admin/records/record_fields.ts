@@ -15,7 +15,7 @@ export function jsonBytes(name: string, bytes: Uint8Array | null): Record<string
   return text === null ? { [`${name}Base64`]: toBase64(bytes) } : { [name]: text };
 }
 
-/** The original bytes, and beside them the values that a schema has decoded. For `printExact`. */
+/** Returns the fields of a record for `printExact`: the original bytes, plus the values decoded with a schema. */
 export function recordFields(
   record: ReadableRecord,
   { topic, partition }: TopicPartition,

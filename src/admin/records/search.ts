@@ -16,14 +16,17 @@ import type { ReadableRecord } from "../../registry/reading/readable_records.ts"
 import { freshTopic } from "../topics/partitions.ts";
 import type { Filter } from "./filter.ts";
 
-/** The most bytes of one fetch, so that a node's other clients do not wait for long. */
+/** The maximum size of one fetch. It is small so that the node's other clients do not wait long. */
 export const FETCH_BYTES = 262_144;
 /** The bounds of one step. */
 const MAX_STEP_BYTES = 33_554_432;
 const MAX_STEP_MS = 2_000;
-/** A backward search reads windows of offsets, each from its start. They grow while they are smaller than this. */
+/**
+ * A backward search reads the log in windows of offsets, and reads each window forward. The window grows until it
+ * reaches this size.
+ */
 const WINDOW_BYTES = 1_048_576;
-/** How long a broker may wait after it has returned no records for an existing offset, in milliseconds. */
+/** How long a broker may delay the next fetch after it returned no records for an existing offset, in milliseconds. */
 const RETRY_WAIT_MS = 500;
 
 /** The offsets of a partition that are still to be read: from `next` to before `end`. */
@@ -33,7 +36,10 @@ export interface ScanRange {
   end: number;
 }
 
-/** `partition` finishes one partition before the next; the others take turns, from the start or from the end. */
+/**
+ * `partition` finishes one partition before the next. `oldest` and `newest` alternate between partitions, and read from
+ * the start or from the end.
+ */
 export const SEARCH_ORDERS = ["partition", "oldest", "newest"] as const;
 
 export interface SearchOptions {
@@ -41,7 +47,7 @@ export interface SearchOptions {
   readonly filter: Filter;
   readonly order: (typeof SEARCH_ORDERS)[number];
   readonly isolation: Isolation;
-  /** The maximum number of matches, and of records to read, in one step. */
+  /** The limits of one step: `limit` for the matches, and `scan` for the records read. */
   readonly limit: number;
   readonly scan: number;
   /** Decodes records, and calls `visit` for each while it returns true. */
@@ -96,7 +102,8 @@ export class SearchStep {
   async run(ranges: readonly ScanRange[]): Promise<ScanRange[]> {
     const { topic, order, limit, filter: { exactKey } } = this.#options;
     const queue = ranges.filter(isOpen);
-    // Clients may use a different hash than Kafka's, so the other partitions are searched afterwards.
+    // Searches the key's partition by Kafka's hash first. The other partitions follow, because clients may use a
+    // different hash.
     const home = exactKey === null
       ? -1
       : partitionOfKey(encodeUtf8(exactKey), (await this.#cluster.topic(topic)).partitions.length);
@@ -155,7 +162,8 @@ export class SearchStep {
     };
     while (isOpen(window)) {
       if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
-        // The records are larger here. This attempt does not count, so that the step makes progress.
+        // The records here are larger, so retry with a smaller window. The bytes of this attempt are not counted, so
+        // that the step still makes progress.
         [this.#window, this.#bytes] = [Math.ceil((end - start) / 16), bytesBefore];
         return await this.#readBackward(range, wanted);
       }

@@ -99,7 +99,7 @@ function finderOf(term: string, ignoreCase: boolean): (bytes: Uint8Array | null 
   if (ignoreCase && wanted.length !== text.length) {
     return (bytes) => !!bytes && decodeUtf8(bytes, 0, bytes.length).toLowerCase().includes(text);
   }
-  // Horspool's search: the last byte of each attempt says how far the next one may jump.
+  // Horspool's algorithm: the last byte at the current position determines how far the search may skip ahead.
   const fold = Uint8Array.from({ length: 256 }, (_, byte) => ignoreCase ? lowerAscii(byte) : byte);
   const last = wanted.length - 1;
   const jumps = Int32Array.from(fold, (byte) => last - wanted.subarray(0, last).lastIndexOf(byte));

@@ -101,7 +101,7 @@ export const cloneTopic = operation({
     caller.demand(TopicRight.CREATE, to);
     const { partitions, replicationFactor } = countsOf(await freshTopic(cluster, topic));
     const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
-      // The lists of throttled replicas belong to running moves of the original topic.
+      // Omits the lists of throttled replicas, because they belong to running moves of the original topic.
       .filter(({ source, name }) => source === "topic" && !name.endsWith(".throttled.replicas"));
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
     return await createTopic.run(cluster, { topic: to, partitions, replicationFactor, configs });
@@ -124,7 +124,7 @@ export const alterTopic = operation({
     const action = `change topic "${topic}"`;
     if (changes.length > 0) {
       check(action, await alterConfigs(cluster, { type: ResourceType.TOPIC, name: topic }, changes));
-      // The configs have changed even if the next step fails.
+      // Records the change now, because the configs stay changed even if the next step fails.
       caller.noteChange();
     }
     if (partitions !== undefined) check(action, await growTopic(cluster, topic, partitions));
@@ -148,12 +148,12 @@ export const trimTopic = operation({
     })),
   }),
   async run(cluster, { topic, before, partitions }, caller) {
-    // DELETE on the cluster allows to delete a topic, but not its records.
+    // DELETE on the cluster permits deleting a topic, but deleting its records needs DELETE on the topic.
     if (!caller.has(TopicRight.DELETE, topic)) {
       throw new BrokerError(`trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }
     const points = await startingPoints(cluster, await partitionsOf(cluster, topic, partitions), before);
-    // A position that retention has already passed deletes nothing.
+    // An offset below the log start offset is raised to it, so nothing is deleted.
     const limits = points.map((one) => ({ ...one, offset: Math.max(one.offset, one.startOffset) }));
     const starts = await trimPartitions(cluster, limits);
     return {

@@ -83,13 +83,13 @@ export async function partitionStates(
   }));
 }
 
-/** A topic as the cluster has it now. Throws `BrokerError` when there is none. */
+/** Fetches the current metadata of a topic. Throws `BrokerError` if the topic does not exist. */
 export async function freshTopic(cluster: Cluster, name: string): Promise<TopicMetadata> {
   cluster.forget(name);
   return await cluster.topic(name, { timeoutMs: cluster.options.connectTimeoutMs });
 }
 
-/** A partition as the cluster has it now. Throws `BrokerError` when there is none. */
+/** Fetches the current metadata of a partition. Throws `BrokerError` if the partition does not exist. */
 export async function freshPartition(
   cluster: Cluster,
   name: string,
@@ -105,7 +105,9 @@ export async function freshPartition(
   );
 }
 
-/** All partitions of a topic, or those with the numbers `only`. Throws `BrokerError` for a missing one. */
+/**
+ * Returns all partitions of a topic, or only those listed in `only`. Throws `BrokerError` if a partition is missing.
+ */
 export async function partitionsOf(
   cluster: Cluster,
   topic: string,

@@ -1,7 +1,7 @@
 /**
- * Sends a broker's requests to the active controller over one connection, which is in memory on a combined node.
- * Requests that reach no controller, or one that is no longer active, are retried until their timeout, and immediately
- * when the controller changes.
+ * Sends a broker's requests to the active controller over one connection, which is in memory on a combined node. A
+ * request that does not reach the active controller is retried until its timeout. When the controller changes, the
+ * request is retried immediately.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -20,7 +20,10 @@ export interface ControllerChannelOptions extends ClientConnectionOptions {
   readonly logger: Logger;
   /** Where the active controller listens, as far as this node knows; null while there is none. */
   readonly controllerAddress: () => Address | null;
-  /** Calls `listener` whenever that address may have changed. Without it, the address is polled. */
+  /**
+   * Calls `listener` whenever the controller's address may have changed. If this option is omitted, the address is
+   * polled.
+   */
   readonly onControllerChange?: (listener: () => void) => void;
 }
 
@@ -215,7 +218,7 @@ export class ControllerChannel {
   }
 }
 
-/** NOT_CONTROLLER is either at the top of a response or in every one of its results. */
+/** Detects NOT_CONTROLLER, which a response has either as its top-level error code or in every one of its results. */
 function isNotController(response: unknown): boolean {
   const fields = Object.values(response as Record<string, unknown>);
   if ((response as { errorCode?: number }).errorCode === ErrorCode.NOT_CONTROLLER) return true;

@@ -16,7 +16,10 @@ import { describeClient } from "../../server/access/forwarded_client.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
-/** Longer than an election, but short enough that a client learns within seconds that the quorum is down. */
+/**
+ * How long a request waits for an active controller. This is longer than an election, but a client still learns within
+ * seconds that the quorum is down.
+ */
 const LEADERLESS_MS = 5_000;
 
 /** A request and its sender. */
@@ -68,7 +71,7 @@ async function sendEnvelope<A extends Api>(
     requestData: writer.written,
     ...describeClient(context.connection),
   }, { timeoutMs });
-  // The channel then retries with another controller.
+  // Returns NOT_CONTROLLER as the response, so that the channel retries with another controller.
   if (errorCode === ErrorCode.NOT_CONTROLLER) return { errorCode } as unknown as Decoded<A["response"]>;
   if (responseData === null) {
     const reason = `The controller rejects forwarded requests from this broker: ${

@@ -24,8 +24,8 @@ export interface LifecycleOptions
   readonly clusterId: string;
   readonly logDirs: readonly Uuid[];
   /**
-   * Whether the broker may register although its id was removed from the cluster: the broker is new, or was instructed
-   * to join.
+   * Whether the broker may register even if its id was removed from the cluster. True if the broker is new, or was
+   * instructed to join.
    */
   readonly joins?: boolean;
   /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
@@ -55,7 +55,8 @@ export interface LifecycleOptions
 /** How long a graceful stop waits for the controller to move leaders away. */
 const SHUTDOWN_TIMEOUT_MS = 5_000;
 /**
- * How long a stopping broker tries to reach a controller. It is short, because none is left when a whole cluster stops.
+ * How long a stopping broker tries to reach a controller. The timeout is short, because no controller is left when a
+ * whole cluster stops.
  */
 const FAREWELL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 100;
@@ -163,8 +164,8 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
-    // Count only the time between responses: while the controller hangs, the session of this broker's previous process
-    // does not expire either.
+    // Counts only the time between responses. While the controller hangs, it does not expire the session of this
+    // broker's previous process, so that time must not count.
     let rivalMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
@@ -179,7 +180,7 @@ export class BrokerLifecycle {
             clusterId,
             logDirs,
             previousBrokerEpoch,
-            // Only the first registration joins; a later removal applies to this process.
+            // Only the first registration sets `joins`. If the node is removed later, this process must stay removed.
             joins: this.#epoch < 0 && joins,
           }),
         );
@@ -218,7 +219,9 @@ export class BrokerLifecycle {
     }
   }
 
-  /** Whether an upgrade has enabled log directories in the metadata, and this broker has not registered its own yet. */
+  /**
+   * Whether this broker still has to register its log directories, after an upgrade has enabled them in the metadata.
+   */
   get #lacksDirectories(): boolean {
     const { metadata: { image }, nodeId } = this.#options;
     const known = image.brokers.get(nodeId);
@@ -243,12 +246,12 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether the controller is waiting for this broker to report `image`. A fenced broker must catch up to be unfenced,
-   * and a stopping broker waits until all others know that it no longer leads any partition (KIP-631).
+   * Whether the controller is waiting for this broker to report `image`. A fenced broker must catch up before it is
+   * unfenced. A stopping broker waits until all other brokers know that it no longer leads any partition (KIP-631).
    */
   #isNews(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
-    // A cordoned directory must not get replicas from now on.
+    // Reports a change of the cordoned directories at once, because a cordoned directory must not get new replicas.
     if (this.#options.directories().cordoned.join() !== this.#toldCordoned) return true;
     if (before.brokers === image.brokers) return false;
     for (const broker of image.brokers.values()) {
@@ -313,8 +316,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether this broker was unregistered while it runs (KIP-631). It must not register again by itself; after a
-   * restart it may. The metadata may show this a little later than the heartbeat.
+   * Whether this broker was unregistered while running (KIP-631). If so, it may register again only after a restart.
+   * The metadata may show the removal a little later than the heartbeat response does.
    */
   #wasRemoved(): Promise<boolean> {
     const { metadata, nodeId } = this.#options;

@@ -23,8 +23,8 @@ export interface RegisteredAs {
   /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
   readonly previousBrokerEpoch: number;
   /**
-   * Whether the broker may register although its id was removed from the cluster: the broker is new, or was instructed
-   * to join.
+   * Whether the broker may register even if its id was removed from the cluster. True if the broker is new, or was
+   * instructed to join.
    */
   readonly joins: boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * Splits large requests to the controller: each part is one batch of the metadata log, which every node applies in one
- * event loop turn. Related items stay in one part; the responses are merged again.
+ * Splits large requests to the controller into parts. Each part becomes one batch of the metadata log, and every node
+ * applies a batch in one event loop turn. Related items stay in one part. The responses are merged again.
  */
 
 import { collisionKey } from "../../core/topic_names.ts";
@@ -15,8 +15,8 @@ import type { Api, Decoded } from "../../protocol/schema.ts";
 /** The number of topics in one part. */
 const TOPICS_PER_PART = 64;
 /**
- * The most partitions that the controller creates in one request; a larger request must stay whole, because the
- * controller refuses it.
+ * The maximum number of partitions that the controller creates in one request. A larger request is not split, because
+ * the controller must reject it.
  */
 const MAX_PARTITIONS = 10_000;
 
@@ -29,8 +29,9 @@ export interface Cutting {
 }
 
 /**
- * Splits off the topics beyond the controller's limit: returns the request without them and a request with only them,
- * or null if there are none. The controller would reject them anyway, and they would delay other requests.
+ * Splits off the topics that exceed the controller's limit. The controller would reject them anyway, and they would
+ * delay other requests. `within` is the request without these topics. `beyond` has only these topics, or is null if
+ * there are none.
  */
 export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
   if (api.key !== createTopics.key) return [request, null];

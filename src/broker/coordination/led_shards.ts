@@ -61,7 +61,7 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     }
   }
 
-  /** Called when a partition takes its role later than the metadata assigned it. */
+  /** Called when a partition takes its role with a delay, after the metadata that assigned the role was applied. */
   onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);
   }

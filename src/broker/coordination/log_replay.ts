@@ -10,8 +10,8 @@ import { RecordCursor } from "../../records/record.ts";
 
 /**
  * Calls `visit` for all batches of a log, including transaction markers. Throws when the log cannot be read. Reads
- * beyond the high watermark, which a new leader may not know yet: either its whole log will be committed, or it will
- * soon lose leadership.
+ * beyond the high watermark, because a new leader may not know the high watermark yet. This is safe: either the whole
+ * log will be committed, or the leader will soon lose leadership.
  */
 export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => void): Steps<void> {
   const endOffset = log.logEndOffset;

@@ -52,7 +52,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     now: Moment,
   ): ShardEffects<Record, Response>;
 
-  /** Loads a batch of the log, before "loaded"; returns its number of records. */
+  /** Replays one batch of the log, before the "loaded" event. Returns the number of records in the batch. */
   protected abstract replay(batch: BatchCursor): number;
 
   protected abstract encode(record: Record): KeyValue;
@@ -90,10 +90,12 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         what: `${topic}: load`,
         isStopped: () => this.#unloaded,
       });
-      // Uncommitted changes may be lost with this leader, so no client may see them.
+      // Waits until the log is committed. Uncommitted changes may be lost if this leader fails, so no client may see
+      // them.
       const isCommitted = this.#unloaded || await partition.replicated(endOffset);
       if (this.#unloaded) return;
-      // Another broker leads, as the metadata will show, or the disk has failed.
+      // The log was not committed: either the disk has failed, or another broker leads and the metadata will soon show
+      // that.
       if (!isCommitted) return await this.#loadLater();
       this.#loaded = true;
       this.notice({ type: "loaded" });
@@ -143,8 +145,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   /**
-   * Delivers an event to the shard. Events that occur while effects are performed wait until all these effects are
-   * done, so appends keep their order. Requests that still reach an unloaded shard are redirected.
+   * Delivers an event to the shard. An event that occurs while effects are running is queued until they are done, so
+   * that appends keep their order. Requests that still reach an unloaded shard are redirected.
    */
   protected notice(event: Event | ShardNotice | Request): void {
     this.#events.push(event);
@@ -175,7 +177,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         stack: error instanceof Error ? error.stack : undefined,
       });
       if ("token" in (event as object)) this.#answerFailed(event as Request);
-      // Effects from before the error remain, and other deadlines may be due.
+      // Schedules a tick, because effects from before the error are still pending and other deadlines may be due.
       this.#arm(this.#parts.clock.monotonicMs() + AFTER_ERROR_MS);
     }
   }
@@ -183,7 +185,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   #answerFailed(request: Request): void {
     const { token } = request;
     this.#replies.get(token)?.(this.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR));
-    // The shard may still answer the request later.
+    // Installs an empty callback, because the shard may still respond to the request later.
     this.#replies.set(token, () => {});
   }
 
@@ -203,7 +205,10 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     this.#arm(effects.nextDeadlineMs);
   }
 
-  /** Keeps one timer for the next deadline. An earlier timer is kept, because an extra tick has no effect. */
+  /**
+   * Keeps one timer for the next deadline. A timer that fires earlier is not replaced, because an extra tick is
+   * harmless.
+   */
   #arm(deadlineMs: number): void {
     if (deadlineMs === Infinity || this.#timerAtMs <= deadlineMs || this.#unloaded) return;
     this.#timer?.cancel();

@@ -26,7 +26,7 @@ export interface RunnerParts {
   readonly logger: Logger;
 }
 
-/** A key and value to append, valid until the next ones are encoded; a null value is a tombstone. */
+/** A key and value to append. The bytes are valid until the next record is encoded. A null value is a tombstone. */
 export interface KeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
@@ -65,7 +65,10 @@ export class ShardWriter<Record> {
     if (!this.#isWriting) void this.#writeQueued();
   }
 
-  /** Other requests are served while many records are written. Records that are appended meanwhile follow them. */
+  /**
+   * Writes the queue in steps, so that other requests are served during a long write. Records that are queued meanwhile
+   * are written afterwards.
+   */
   async #writeQueued(): Promise<void> {
     const what = `${this.#parts.partition.topic}: append`;
     this.#isWriting = true;
@@ -84,9 +87,9 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Appends are written in order, several in a batch; a large one may need several batches. Records of a transaction
-   * have their own batches with its producer id. Each record is encoded just before the write, because hundreds of
-   * thousands of small buffers cost more than the records.
+   * Writes appends in order. Several appends share a batch, and a large append may need several batches. Records of a
+   * transaction have their own batches with its producer id. Each record is encoded just before the write, because
+   * allocating hundreds of thousands of small buffers would cost more than the records themselves.
    */
   *#append(appends: readonly ShardAppend<Record>[]): PlainSteps<void> {
     const timestamp = this.#parts.clock.wallMs();
@@ -160,7 +163,7 @@ export class ShardWriter<Record> {
   #flush(appends: readonly ShardAppend<Record>[], transaction: ShardTransaction | undefined): number {
     const batch = this.#builder.build();
     this.#builder.reset();
-    // The guard came from the log, through the caller of the append.
+    // The cast is safe: the log created this guard, and the caller of the append passed it on.
     const guard = transaction?.guard as VerificationGuard | null | undefined;
     return this.#write(appends, (partition) => partition.append(batch, { origin: "coordinator", guard }));
   }
@@ -202,7 +205,7 @@ export class ShardWriter<Record> {
     if (replicated === true) this.#shard.notice({ type: "appended", appendId });
     else {
       void replicated.then((reached) => {
-        // While the result of an append is unknown the shard waits, with its own timeout.
+        // Notifies the shard only on success. If the result is unknown, the shard waits until its own timeout.
         if (reached) this.#shard.notice({ type: "appended", appendId });
       });
     }

@@ -1,6 +1,6 @@
 /**
- * Reports the log directory of each replica to the controller when the metadata has a different one
- * (AssignReplicasToDirs, KIP-858). This happens because a broker with several directories chooses one itself, and
+ * Reports a replica's log directory to the controller when the metadata names a different directory
+ * (AssignReplicasToDirs, KIP-858). They can differ because a broker with several directories chooses one itself, or
  * because a replaced disk has a new directory id. Only a replica in a working directory may lead.
  */
 
@@ -53,7 +53,7 @@ export class DirectoryAssignments {
     for (const { after, partitions } of change.topics.values()) {
       if (after !== null) this.#addWrong(after, partitions);
     }
-    // After an upgrade, the metadata may support directories for replicas that already exist.
+    // Checks all existing replicas, because an upgrade may have just enabled directories in the metadata.
     if (change.features) {
       for (const topic of this.#parts.image().topics.byId.values()) {
         this.#addWrong(topic, topic.partitions.keys());

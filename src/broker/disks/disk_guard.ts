@@ -1,7 +1,6 @@
 /**
- * Reserves some space on the disk of each log directory: before the disk is full, producers are refused with a
- * retriable error. The reserve lets the broker itself continue: commits of groups, metadata, checkpoints, retention,
- * compaction, and a restart.
+ * Reserves space on the disk of each log directory. Producers get a retriable error before the disk is full. The broker
+ * itself uses the reserve for group commits, metadata, checkpoints, retention, compaction and restarts.
  */
 
 import type { Logger } from "../../core/logger.ts";

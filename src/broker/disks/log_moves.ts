@@ -26,7 +26,7 @@ export interface FutureReplica {
   readonly offsetLag: number;
 }
 
-/** A placeholder with the length of a real id, to check that the directory name fits with the topic name. */
+/** A placeholder as long as a real id. Used to check that the directory name for a topic is not too long. */
 const ANY_ID = "0".repeat(32);
 
 export class LogMoves {
@@ -95,7 +95,10 @@ export class LogMoves {
   }
 }
 
-/** The number of parallel moves, by default one for each directory, and their rate, from the current configs. */
+/**
+ * Reads the limits of moves from the current configs: their rate, and the number of parallel moves (by default one per
+ * directory).
+ */
 export function moveLimits(config: BrokerConfig, clock: Clock, directories: number) {
   return {
     atOnce: () => config.get("num.replica.alter.log.dirs.threads") ?? directories,

@@ -30,7 +30,7 @@ export interface PartitionReadOptions {
   /** Return one batch even when it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
   readonly byTopicId: boolean;
-  /** False when the request is processed again after a wait: its information about a follower is stale by then. */
+  /** False when the request is processed again after a wait. By then, the follower state in the request is stale. */
   readonly isFirst: boolean;
 }
 
@@ -78,7 +78,7 @@ export function readPartition(
     if (read !== null) return read;
     fetchOffset = found.log.logStartOffset;
   }
-  // The client cannot diverge from a part of the log that is deleted (KAFKA-12996).
+  // An offset in the deleted part of the log is reported as out of range, not as a divergence (KAFKA-12996).
   if (fetchOffset < found.log.logStartOffset) return refusedRead(ErrorCode.OFFSET_OUT_OF_RANGE, replica);
   const diverging = divergence(found, wanted);
   if ((diverging !== undefined || fetchOffset > found.log.logEndOffset) && reader.onAhead(found)) {
@@ -96,7 +96,8 @@ export function readPartition(
     checkEpochs: reader.isReplica,
   });
   if (read.kind === "cold") return read.load().then((loaded) => finish(found, reader, loaded, wanted));
-  // A new leader may have these records, and a consumer that gets "out of range" would jump to another offset.
+  // Avoids "out of range" if this broker may have lost leadership. A new leader may have these records, and the error
+  // would make the consumer jump to another offset.
   const isDoubtful = read.kind === "offset-out-of-range" && !broker.isInTouch();
   return isDoubtful
     ? refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica)
@@ -113,8 +114,8 @@ function isStored(
 }
 
 /**
- * The records that have arrived from remote storage; null when the next records are on the local disk. This function
- * never waits: the fetch waits instead, as it does at the end of a log.
+ * Returns the records that have already arrived from remote storage, or null if the next records are on the local disk.
+ * This function never waits. The fetch request does the waiting, as it does at the end of a log.
  */
 function readStored(
   partition: Partition,
@@ -141,8 +142,8 @@ function readStored(
 }
 
 /**
- * The local replica if it is the leader, or a follower that may serve the request; otherwise the reason for the
- * rejection.
+ * Returns the local replica if it is the leader or a follower that may serve the request. Otherwise returns the reason
+ * for the rejection.
  */
 function servingReplica(
   { replicas }: BrokerContext,
@@ -152,8 +153,8 @@ function servingReplica(
   if (replica?.isLeader === true) return replica;
   const found = byTopicId ? replicas.leaderById(topicId, index) : replicas.leaderOf(topic, index);
   if (typeof found !== "number" || !reader.mayReadFollowers) return found;
-  // An elected replica that does not lead yet may lack the end of its log, and consumers would trust its "out of range"
-  // error.
+  // An elected replica that does not lead yet must not serve reads. It may lack the end of its log, and consumers would
+  // trust its "out of range" error.
   const isFollower = replica?.log.offline === null && replica.state.leader >= 0 &&
     replica.state.leader !== replica.localId;
   return isFollower ? replica : found;

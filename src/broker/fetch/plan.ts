@@ -1,4 +1,7 @@
-/** The partitions of a Fetch request: the named ones, or those of its session after the changes in the request. */
+/**
+ * The partitions that a Fetch request reads: either those that it lists, or those of its session after the request's
+ * changes are applied.
+ */
 
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
 import type { RequestContext } from "../../server/handlers.ts";
@@ -56,7 +59,8 @@ function beginSession(
   const kind = { usesTopicIds: apiVersion >= FIRST_TOPIC_ID_VERSION, isFollower: isFollower(request) };
   const maxSessions = config.get("max.incremental.fetch.session.cache.slots");
   const session = fetchSessions.create(kind, platform.clock.monotonicMs(), maxSessions);
-  // A follower that reconnects starts a new session; the old one would still cost time at every append.
+  // Removes a follower's session when its connection closes. The follower starts a new session when it reconnects, and
+  // the old session would still cost time at every append.
   if (session?.links.isFollower === true) connection.onClose(() => fetchSessions.remove(session.id));
   return session;
 }

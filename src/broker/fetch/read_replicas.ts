@@ -22,7 +22,8 @@ export function isFarFrom(metadata: MetadataCache, { leading, state }: Partition
 }
 
 /**
- * A follower in the consumer's rack that has the requested offset, when the leader is in another rack; otherwise -1.
+ * If the leader is in another rack than the consumer, returns a follower in the consumer's rack that has the requested
+ * offset. Otherwise returns -1.
  */
 export function preferredReadReplica(
   metadata: MetadataCache,

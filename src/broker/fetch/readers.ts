@@ -17,13 +17,13 @@ const READ_COMMITTED = 1;
 const FIRST_RACK_VERSION = 11;
 
 /**
- * The maximum size of a consumer's response, whatever the client allows (Kafka's default: 50 MB), because other
- * requests wait while the response is passed to the operating system.
+ * The maximum size of a consumer's response, even if the client allows more (Kafka's default: 50 MB). It is limited
+ * because other requests wait while the response is passed to the operating system.
  */
 const RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
- * The maximum number of response bytes that are copied through memory. The response is assembled there, and up to this
- * size it reuses the buffer of the previous response.
+ * The maximum number of response bytes that are copied through memory. Up to this size, a response is assembled in the
+ * buffer of the previous response.
  */
 export const COPIED_BYTES = 3.5 * 1024 * 1024;
 
@@ -56,7 +56,7 @@ export interface FetchReader {
   endOf(partition: Partition): number;
   /** The place where the reader waits for records at `fetchOffset`. */
   placeAt(partition: Partition, fetchOffset: number): FetchPlace;
-  /** Checks a new request and stores its information about the reader; returns an error code, or NONE. */
+  /** Checks a new request, and stores the reader state that it reports. Returns an error code, or NONE. */
   onFetch(partition: Partition, wanted: FetchedPartition): number;
   /**
    * Called when the reader has records that the partition lacks. Returns whether the reader must retry instead of
@@ -102,7 +102,7 @@ class ConsumerReader implements FetchReader {
     this.mayReadFollowers = context.apiVersion >= FIRST_RACK_VERSION && readsNearby(broker.config);
   }
 
-  /** A consumer's quota must not make it wait for long. */
+  /** Limits the response size by the consumer's quota, so that the consumer is not throttled for long. */
   get maxBytes(): number {
     const { config, quotas } = this.#broker;
     return Math.min(RESPONSE_BYTES, config.get("fetch.max.bytes"), quotas.maxFetchBytes(this.#context));
@@ -150,7 +150,10 @@ class ConsumerReader implements FetchReader {
   onGiven(): void {}
 }
 
-/** Reads a leader's log to its end, with a permission on the cluster, and reports its own progress. */
+/**
+ * A follower as a reader. It needs a permission on the cluster, reads the leader's log to its end, and reports its own
+ * progress.
+ */
 class FollowerReader implements FetchReader {
   readonly isReplica = true;
   readonly mayReadFollowers = false;
@@ -202,7 +205,8 @@ class FollowerReader implements FetchReader {
   }
 
   /**
-   * A follower is throttled only while no acknowledgement waits for it: it is neither in the ISR nor about to join it.
+   * A follower is throttled only if it is neither in the ISR nor about to join it. So throttling never delays an
+   * acknowledgement.
    */
   detour(partition: Partition): Detour | null {
     const { leader } = this.#broker.replicas.quotas;

@@ -54,9 +54,9 @@ export interface Round {
 }
 
 /**
- * Reads these partitions one after the other, because the records of each partition leave less room for the next. After
- * a wait the request is processed again, with `isFirst` false. A single partition takes no steps unless its records
- * must be loaded.
+ * Reads the partitions one after the other, because the records of each partition leave less room for the next. After a
+ * wait the request is processed again, with `isFirst` false. A single partition is read without yielding, unless its
+ * records must be loaded.
  */
 export function readRound(
   broker: BrokerContext,
@@ -82,7 +82,7 @@ function* readAll(
   what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
 ): Steps<Round> {
   const count = what.partitions.length;
-  // Many requests may have waited for the same event: each of these starts in its own turn.
+  // Yields first, so that each request starts in its own event loop turn. The same event may have woken many requests.
   if (!what.isFirst && count > MANY_PARTITIONS) yield broker.platform.timers.yield();
   for (let index = 0; index < count; index++) {
     if (index > 0) yield;
@@ -92,7 +92,9 @@ function* readAll(
   return round;
 }
 
-/** Whether more records have become readable since the round was made, because reading a file takes time. */
+/**
+ * Whether more records have become readable since the round began. This can happen because reading a file takes time.
+ */
 export function hasMovedOn(broker: BrokerContext, { plan, reader }: Fetch, round: Round): boolean {
   const links = plan.session?.links;
   if (links?.isFollower === true) {
@@ -208,8 +210,8 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * The next fetch of the session reads the partitions that were left out. A follower lists the other partitions again;
-   * a consumer that does not list them gets the same values again.
+   * Makes the next fetch of the session read the partitions that were left out. A follower lists the other partitions
+   * again in its next request. A consumer that does not list them gets the same values again.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
     const links = this.#fetch.plan.session?.links;
@@ -229,8 +231,8 @@ class RoundBuilder implements Round {
 }
 
 /**
- * A remainder below one percent counts as zero: using it would need a search for a small batch in each of the next
- * partitions, perhaps on disk.
+ * Treats a remainder below one percent of the limit as zero. To fill it, each remaining partition would have to be
+ * searched for a small batch, perhaps on disk.
  */
 function whatIsLeft(bytes: number, limitBytes: number): number {
   return bytes < limitBytes / 100 ? 0 : bytes;

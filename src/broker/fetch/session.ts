@@ -9,7 +9,7 @@ import type { Random } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { SessionLinks } from "./session_links.ts";
 
-/** The client's last request for one partition, and the values that it was last sent. */
+/** One partition of a fetch: the values that the client last requested, and the values that the broker last sent. */
 export interface FetchedPartition {
   readonly topic: string;
   readonly topicId: Uuid;
@@ -22,7 +22,7 @@ export interface FetchedPartition {
   toldHighWatermark: number;
   /** -1 while the next response must contain the partition, changed or not. */
   toldLogStartOffset: number;
-  /** Whether the request lists this partition, so that its information about a follower is current. */
+  /** Whether the current request lists this partition. Only then is the follower state in this entry up to date. */
   isNamed: boolean;
   /** The position in a consumer's session: partitions with lower numbers are read first. */
   order: number;
@@ -110,8 +110,8 @@ export class FetchSessions {
   }
 
   /**
-   * A new session, or null when all slots are taken by sessions in use. Followers always get a session: there are few
-   * of them, and each costs more without one.
+   * Creates a session. Returns null if all slots are taken by sessions in use. Followers always get a session, because
+   * there are few followers and their fetches cost more without a session.
    */
   create(kind: SessionKind, nowMs: number, maxSessions: number): FetchSession | null {
     if (this.#sessions.size >= maxSessions) {

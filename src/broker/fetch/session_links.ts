@@ -67,8 +67,8 @@ class SessionLink implements FetchWaiter {
   }
 
   /**
-   * Called while no request waits. One notification is enough until the consumer fetches again, which it may never do:
-   * a session outlives its connection.
+   * Handles a change that occurs while no request waits. One notification is enough until the consumer fetches again.
+   * The consumer may never fetch again, because a session outlives its connection.
    */
   #onMissed(isUrgent: boolean): void {
     if (this.#links.isFollower) return;
@@ -81,7 +81,7 @@ export class SessionLinks {
   readonly isFollower: boolean;
   /** The partitions that the next fetch must check, if they are named. */
   readonly #changed = new Set<FetchedPartition>();
-  /** Whether a consumer could have read more since its last fetch, while no request waited. */
+  /** Whether more records became readable for a consumer after its last fetch, while no request was waiting. */
   hasMissed = false;
   readonly #links = new Map<FetchedPartition, SessionLink>();
   #waiting: FetchWatch | null = null;
@@ -97,7 +97,7 @@ export class SessionLinks {
     this.#changed.add(one);
   }
 
-  /** A partition has a change to report, or may have one when it is read again. */
+  /** Marks a partition as changed: it has a change to report, or the next read may find one. */
   change(one: FetchedPartition): void {
     this.#changed.add(one);
   }
@@ -119,8 +119,8 @@ export class SessionLinks {
   }
 
   /**
-   * Called before a partition is read: from now on the partition reports new changes through `place`. `place` is looked
-   * up for each read, because the partition may not have been on this broker when the client added it.
+   * Called before a partition is read. From now on, the partition reports new changes through `place`. `place` is
+   * looked up for each read, because the partition may not have been on this broker when the client added it.
    */
   listen(wanted: FetchedPartition, place: FetchPlace | undefined): void {
     this.#changed.delete(wanted);

@@ -1,6 +1,6 @@
 /**
- * The fetches that wait at one partition (Kafka's fetch purgatory), by isolation level, and how many new bytes each
- * kind can read.
+ * The fetches that wait at one partition (Kafka's fetch purgatory), grouped by isolation level. Also counts the new
+ * bytes that are readable at each level.
  */
 
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -39,7 +39,8 @@ export class WaitingFetches {
   onHighWatermark(log: PartitionLog, before: number, stableBefore: number): void {
     const { highWatermark, logEndOffset } = log;
     let bytes = this.#unreadableBytes;
-    // This estimate looks up no batches: their share of the offsets is close enough to their share of the bytes.
+    // Estimates the bytes from the fraction of offsets that became readable. This is close enough, and needs no batch
+    // lookup.
     if (highWatermark < logEndOffset) {
       bytes = Math.ceil(bytes * (highWatermark - before) / (logEndOffset - before));
     }

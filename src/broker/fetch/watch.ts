@@ -7,7 +7,10 @@ import type { Timer, Timers } from "../../platform/platform.ts";
 
 /** A waiting fetch, which is notified of events in its partitions. */
 export interface FetchWaiter {
-  /** Whether a request waits here. A follower nearly always has one; the session of a consumer may have none. */
+  /**
+   * Whether a request is waiting. This is nearly always true for a follower's session, but may be false for a
+   * consumer's.
+   */
   readonly isWaiting: boolean;
   /** `bytes` more can be read. */
   onReadable(bytes: number): void;
@@ -17,7 +20,7 @@ export interface FetchWaiter {
   finish(): void;
 }
 
-/** Notifies watches of new data; each partition has one for its readers and one for its followers. */
+/** Notifies watches of new data. Each partition has one FetchPlace for its readers and another for its followers. */
 export class FetchPlace {
   readonly #watches = new Set<FetchWaiter>();
 

@@ -10,7 +10,9 @@ type GroupConfigName = keyof typeof groupTable;
 
 type Limits = readonly [min: BrokerConfigName, max: BrokerConfigName];
 
-/** The broker's config for groups that do not set their own value, and the broker's limits for groups that do. */
+/**
+ * For each group config: the broker config that is its default, and the broker configs that limit a group's own value.
+ */
 const ofBroker: Partial<Record<GroupConfigName, readonly [BrokerConfigName, Limits?]>> = {
   "consumer.session.timeout.ms": ["group.consumer.session.timeout.ms"],
   "consumer.heartbeat.interval.ms": ["group.consumer.heartbeat.interval.ms"],
@@ -53,7 +55,7 @@ export function groupValue<Name extends GroupConfigName>(
   const [fallback, limits] = ofBroker[name] ?? [];
   if (!parsed?.ok) return (fallback === undefined ? definition.fallback : config.get(fallback)) as Value;
   if (limits === undefined) return parsed.value as Value;
-  // The limits may have changed since the group's config was accepted.
+  // Clamps the value, because the limits may have changed since the group's config was accepted.
   const [min, max] = limits.map((limit) => config.get(limit) as number);
   return Math.min(Math.max(parsed.value as number, min!), max!) as Value;
 }

@@ -52,7 +52,7 @@ export class GroupCoordinator {
   }
 
   /**
-   * Removes the offsets of deleted topics, shard by shard. This may happen late: nobody commits to these topics any
+   * Removes the offsets of deleted topics, shard by shard. A delay is harmless: nobody commits to these topics any
    * more, and new topics with the same names have other ids.
    */
   *#forget(topics: readonly DeletedTopic[]): Generator<void> {
@@ -77,7 +77,10 @@ export class GroupCoordinator {
     return shard.request(request) as Promise<T>;
   }
 
-  /** Ends a transaction in a partition of the offsets; resolves with an error code when that is committed. */
+  /**
+   * Ends a transaction in a partition of `__consumer_offsets`. Resolves with an error code once the marker is
+   * committed.
+   */
   async endTransaction(index: number, marker: ShardMarker): Promise<number> {
     for (const shard of this.shards) {
       if (shard.partition.index !== index) continue;
@@ -87,7 +90,10 @@ export class GroupCoordinator {
     return ErrorCode.NOT_COORDINATOR;
   }
 
-  /** Logs once which stored groups are kept but not served, after all logs that this broker leads have been read. */
+  /**
+   * Logs the stored groups that are kept but not served. Does so once, after this broker has loaded all the logs that
+   * it leads.
+   */
   #tellKept(): void {
     const shards = [...this.shards];
     if (this.shards.isIncomplete || shards.some(({ isLoaded }) => !isLoaded)) return;

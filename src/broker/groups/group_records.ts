@@ -73,7 +73,7 @@ const typesByPrefix = new Map<number, RecordType & { readonly type: string }>(
   Object.entries(recordTypes).map(([type, messages]) => [messages.prefix, { ...messages, type }]),
 );
 
-/** The bytes are valid until the next record is encoded. The caller knows that key and value belong to the type. */
+/** The bytes are valid until the next record is encoded. The caller must ensure that key and value match the type. */
 export function encodeRecord(type: RecordType, { key, value }: { key: unknown; value: unknown }): KeyValue {
   return {
     key: encode(keys, type.prefix, type.key, 0, key as never),
@@ -109,7 +109,7 @@ export function encodeGroupRecord(record: GroupRecord): KeyValue {
   };
 }
 
-/** A value with its version before it. */
+/** Decodes a value that is prefixed with its version. */
 export function decodeValue<M extends Message>(
   message: M,
   value: Uint8Array,

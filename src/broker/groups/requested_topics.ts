@@ -1,4 +1,4 @@
-/** Checks the topics of a commit: those that exist and may be read, and the errors for the others. */
+/** Splits the topics of a commit into those that exist and may be read, and errors for the rest. */
 
 import type { Uuid } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -99,9 +99,11 @@ function answerOrWait(broker: BrokerContext, fetch: Fetch, round: Round): Answer
   const enough = round.urgent || round.isFull || round.bytes >= minBytes ||
     maxWaitMs(broker, fetch, round) <= 0;
   const isEmpty = plan.partitions.length === 0 && (plan.session?.partitions.size ?? 0) === 0;
-  // Once a follower knows its session, partitions that it adds later need not wait for this response.
+  // Responds at once to the request that opens a follower's session. The follower can then add partitions without
+  // waiting for this response.
   const begins = !plan.incremental && plan.session?.links.isFollower === true;
-  // A watch created now would miss what has changed since the first partition was read.
+  // Also responds at once if anything has changed since the first partition was read, because a watch created now would
+  // miss that change.
   if (enough || isEmpty || begins || hasMovedOn(broker, fetch, round)) return respond(broker, fetch, round);
   return waitThenAnswer(broker, fetch, round);
 }
@@ -111,7 +113,9 @@ function maxWaitMs({ config }: BrokerContext, { request }: Fetch, { isComing }: 
   return isComing ? config.get("remote.fetch.max.wait.ms") : Math.min(request.maxWaitMs, MAX_WAIT_MS);
 }
 
-/** The last round reads changed partitions again, or all of them. */
+/**
+ * Waits, then reads a final round and responds. The final round reads either the changed partitions or all partitions.
+ */
 function waitThenAnswer(broker: BrokerContext, fetch: Fetch, first: Round): Promise<FetchResponse> {
   const { context, plan, reader } = fetch;
   const links = plan.session?.links;

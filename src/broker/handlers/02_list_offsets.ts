@@ -70,8 +70,8 @@ export function listOffsetsHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Kafka rejects duplicate partitions. Each lookup may read the disk, so a request costs at most one lookup per existing
- * partition.
+ * Finds duplicate partitions, which are rejected as in Kafka. Each lookup may read the disk, and this limits a request
+ * to one lookup per existing partition.
  */
 function partitionsAskedTwice(request: ListOffsetsRequest): ReadonlySet<string> {
   const seen = new Set<string>();
@@ -172,7 +172,8 @@ async function search(partition: Partition, timestamp: Long): Promise<TimestampS
   const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
   if (stored !== null) return stored;
   const local = await offsetForTimestamp(log, timestamp);
-  // Both searches miss a segment that was deleted from the local disk in the meantime.
+  // Searches again if the log start offset has moved. A segment that was deleted from the local disk meanwhile is
+  // missed by both searches.
   return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
 }
 

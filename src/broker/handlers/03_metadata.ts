@@ -79,7 +79,7 @@ async function create(
   return new Map([...refused, ...created]);
 }
 
-/** The requested topics that do not exist and have valid names, as many as one request may create. */
+/** Returns the requested topics that do not exist and have valid names, up to the limit that one request may create. */
 function missingTopics(broker: BrokerContext, request: MetadataRequest, context: RequestContext): string[] {
   const allowed = context.apiVersion < 4 || request.allowAutoTopicCreation;
   if (!allowed || !broker.config.get("auto.create.topics.enable")) return [];
@@ -139,7 +139,8 @@ function answerWith(
       };
     }),
     clusterId: image.clusterId,
-    // Clients send requests for the controller to any broker, which passes them on (KIP-590).
+    // Names this broker as the controller. Clients may send controller requests to any broker, which forwards them
+    // (KIP-590).
     controllerId: broker.nodeId,
     topics,
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
@@ -157,8 +158,8 @@ function withOperations({ access }: BrokerContext, topic: Topic, context: Reques
 }
 
 /**
- * Whether a topic is requested for the first time. Repeated ones are not described again, so that a response cannot
- * be larger than the metadata.
+ * Returns a predicate that is true for the first occurrence of a topic. Duplicates are not described again, so that a
+ * response cannot be larger than the metadata.
  */
 function firstTimes(): (topic: RequestedTopic) => boolean {
   const names = new Set<string>();

@@ -89,7 +89,9 @@ async function fetchGroup(
   };
 }
 
-/** Replaces topic ids by names in the request and back in the response; unknown ids are answered here. */
+/**
+ * Replaces topic ids with names in the request, and names with ids in the response. Unknown ids get their error here.
+ */
 async function fetchGroupById(
   broker: BrokerContext,
   { group, requireStable, context }: Asked,
@@ -104,7 +106,7 @@ async function fetchGroupById(
   const answer = await fetchGroup(broker, { group: { ...group, topics }, requireStable, context });
   const named = answer.topics.flatMap((topic) => {
     const topicId = broker.metadata.topic(topic.name ?? "")?.id;
-    // In a list of all offsets, this version leaves out deleted topics, which have no id.
+    // In this version, a list of all offsets omits deleted topics, because they have no id.
     return topicId === undefined ? [] : [{ ...topic, topicId }];
   });
   return { ...answer, topics: answer.errorCode ? [] : [...named, ...unknown] };

@@ -66,7 +66,7 @@ async function deleteBelow(
   const partition = broker.replicas.leaderOf(topic, partitionIndex);
   if (typeof partition === "number") return refuse(partition);
   if (partition.log.offline !== null) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
-  // A topic that is only compacted needs its old records, as in Kafka.
+  // As in Kafka, records cannot be deleted from a topic that is only compacted, because it needs its old records.
   const { cleanupDelete, cleanupCompact } = partition.log.config;
   if (cleanupCompact && !cleanupDelete) return refuse(ErrorCode.POLICY_VIOLATION);
   const target = offset === HIGH_WATERMARK ? partition.highWatermark : offset;
@@ -80,7 +80,8 @@ async function deleteBelow(
   const outcome = deleted === true || await within(broker.platform.timers, timeoutMs, deleted);
   if (outcome === null) return refuse(ErrorCode.REQUEST_TIMED_OUT);
   if (!outcome) return refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  // A replica may have come back that was down when all the others deleted these records.
+  // Reports at least `target`. A replica may have just returned that was down while the other replicas deleted these
+  // records.
   const lowWatermark = Math.max(target, tier?.startOffset ?? partition.lowWatermark);
   return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
 }

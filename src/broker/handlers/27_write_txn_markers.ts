@@ -60,7 +60,7 @@ export function* writeTxnMarkers(
   });
 }
 
-/** Transaction coordinators expect the error codes of partitions, and not those of groups. */
+/** Maps the error codes of groups to those of partitions, which transaction coordinators expect. */
 function toCoordinator(errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:

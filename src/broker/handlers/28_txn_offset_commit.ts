@@ -67,7 +67,8 @@ async function commit(
 }
 
 /**
- * The transaction state for the append of the offsets, or an error code: only a known transaction can be ended here.
+ * Returns the transaction state for appending the offsets, or an error code. The check is needed because only a known
+ * transaction can be ended in this partition.
  */
 async function admit(
   broker: BrokerContext,

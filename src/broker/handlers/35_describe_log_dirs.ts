@@ -30,7 +30,7 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
       if (topics !== undefined) addTo(topics, topic, one);
     };
     const futures = new Map(broker.logMoves.futures().map((future) => [future.log.name, future]));
-    // Looked up now: a replica may be gone by the time that it is described.
+    // Looks up the directories now, because a replica may be gone by the time it is described.
     const places = wantedPartitions(broker, request)
       .map((partition) => ({ partition, directory: broker.replicas.directoryOf(partition) }));
     for (const { partition, directory } of places) {

@@ -29,7 +29,7 @@ export function describeDelegationTokenHandler({ metadata, config, access }: Bro
   });
 }
 
-/** Whether the client owns the token, requested it, or may renew it. */
+/** The owner, requester and renewers of a token. */
 function peopleOf({ owner, requester, renewers }: DelegationTokenRecord): readonly string[] {
   return [owner, requester, ...renewers];
 }

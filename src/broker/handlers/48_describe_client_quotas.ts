@@ -31,8 +31,8 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
 }
 
 /**
- * Entities in Kafka's order: the order of Kafka's map of all entities, or of the maps in which Kafka looks up the
- * matches of a filter.
+ * Sorts entities as Kafka returns them. Kafka iterates either its map of all entities, or the maps in which it looks up
+ * the matches of a filter.
  */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);

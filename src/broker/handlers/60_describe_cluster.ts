@@ -46,7 +46,10 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** A client inside this process passes the addresses on, and an in-memory address is useless to others. */
+/**
+ * The address to report for a broker. It is not an in-memory address, because a client inside this process passes the
+ * addresses on to others, who could not use it.
+ */
 function shownAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
   const { local, listener } = context.connection;
   const registered = local.host === MEMORY_HOST ? broker.metadata.endpoint(id, listener) : null;

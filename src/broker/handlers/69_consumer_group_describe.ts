@@ -1,6 +1,6 @@
 /**
- * ConsumerGroupDescribe (69): the members of consumer groups, with the partitions that they have and should have
- * (KIP-848). v1: which protocol they speak (KIP-1099).
+ * ConsumerGroupDescribe (69): the members of consumer groups, with their current and target assignments (KIP-848). v1:
+ * the protocol that each member uses (KIP-1099).
  */
 
 import { describeConsumerError } from "../../coordinator/group/consumer/describe.ts";

@@ -65,7 +65,7 @@ export function describeTopicPartitionsHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** A client that continues a list must also name the topic of its cursor. */
+/** A request with a cursor must also list the cursor's topic. */
 function isCursorValid({ cursor, topics }: DescribeTopicPartitionsRequest): boolean {
   if (cursor === null) return true;
   const isAsked = topics.length === 0 || topics.some(({ name }) => name === cursor.topicName);

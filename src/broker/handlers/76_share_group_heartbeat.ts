@@ -26,7 +26,7 @@ export function shareGroupHeartbeatHandler(broker: BrokerContext): Handler {
       request,
     } as const;
     const response = await broker.groups.ask<ShareHeartbeatResponse>(groupId, asked, heartbeatError);
-    // A later heartbeat assigns these partitions.
+    // The response does not wait for the initialization. A later heartbeat assigns these partitions.
     if (response.initialize !== undefined) {
       void broker.shares.changeStates(groupId, "initialize", response.initialize);
     }

@@ -63,7 +63,7 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
     const session = epoch === OPEN_EPOCH
       ? sessions.open(groupId!, memberId!, context.connection)
       : sessions.advance(groupId!, memberId!, epoch);
-    // The client would retry immediately.
+    // Delays the response, because the client would otherwise retry immediately.
     if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await pause(broker, request, context);
     if (typeof session === "number") return refused(failure(session));
     const asked = { request, context, session };
@@ -94,7 +94,7 @@ function checkRequest(request: ShareFetchRequest, hasAcknowledgements: boolean):
     : null;
 }
 
-/** Waits for the request's time, or until its connection closes. */
+/** Waits for the request's maximum wait time, or until its connection closes. */
 function pause(
   { platform }: BrokerContext,
   request: ShareFetchRequest,

@@ -91,7 +91,7 @@ async function offsetsOf(
   if (topic?.partitions[key.partition] === undefined || key.groupId === "") return offsets;
   const { errorCode, errorMessage, startOffset, leaderEpoch, deliveryCompleteCount } = await shares.states
     .ask(key, { type: "summary" });
-  // Kafka hides this error, which makes an unreachable coordinator look like a group without offsets.
+  // Returns the error. Kafka hides it, so in Kafka an unreachable coordinator looks like a group without offsets.
   if (errorCode !== ErrorCode.NONE) return { ...offsets, errorCode, errorMessage };
   if (startOffset === -1 || deliveryCompleteCount === -1) return { ...offsets, startOffset, leaderEpoch };
   const end = await shares.leaders.offsetAt(topic, key.partition, LATEST);

@@ -1,7 +1,7 @@
 /**
- * Checks of configs that need this broker: whether files are readable and addresses free, and the levels of its
- * loggers. A controller cannot check these. Each resource is refused separately, as in Kafka, and only clients that
- * may change it see the reason.
+ * Config checks that only this broker can make, not a controller: whether files are readable, whether addresses are
+ * free, and the levels of its loggers. As in Kafka, each resource is rejected separately. Only clients that may change
+ * the resource see the reason.
  */
 
 import { applyChanges } from "../../config/changes/alter.ts";

@@ -30,7 +30,8 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
   };
   const forward = <A extends Api>(api: A): Handler =>
     handler(api, async (request, context) => {
-      // Other requests may reference bytes that are invalid after a wait.
+      // Only config requests wait for a check before they are forwarded. Other requests may reference bytes that are
+      // invalid after a wait.
       const configs = configsRequest(api, request);
       if (configs !== null) {
         const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
@@ -43,15 +44,17 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       const [within, beyond] = withinReach(api, request);
       for (const part of partsOf(api, within, cutting)) {
         if (answers.length > 0) {
-          // Requests of other clients are applied after this part, not after all parts.
+          // Waits until this part is applied, so that requests of other clients wait for one part and not for all
+          // parts.
           await broker.metadata.whenCaughtUp();
-          // The controller may be in this process: all work between two waits runs in one event loop turn.
+          // Yields, because the controller may be in this process. All work between two waits runs in one event loop
+          // turn.
           await broker.platform.timers.yield();
         }
         answers.push(await ask(broker, api, part, context));
       }
       if (beyond !== null) answers.push(refusalOf(api, beyond, TOO_MANY) as Encodable<A["response"]>);
-      // The client may request the new data from this broker next.
+      // Waits until this broker has applied the change, because the client may request the new data from it next.
       await broker.metadata.whenCaughtUp();
       return joined(answers as object[]) as Encodable<A["response"]>;
     });

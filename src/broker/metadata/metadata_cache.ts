@@ -15,7 +15,7 @@ import type { Timers } from "../../platform/platform.ts";
 export class MetadataCache {
   readonly #timers: Timers;
   #image: MetadataImage;
-  /** Each waiter checks the image, unless it is cancelled. */
+  /** The callbacks of the waiters. Each callback checks the image, unless its wait is cancelled. */
   readonly #waiters = new Set<(givesUp: boolean) => void>();
   /** Resolves when the newest committed image is applied; null if it already is. */
   #pending: Promise<void> | null = null;

@@ -23,7 +23,7 @@ export class MetadataPublisher {
   readonly #options: PublisherOptions;
   /** Settles when the last queued image is applied; null when no image is queued. */
   #applying: Promise<void> | null = null;
-  /** The newest image while this broker catches up with its registration; null once it has. */
+  /** Holds the newest image until the metadata contains this broker's registration. Null afterwards. */
   #behind: MetadataImage | null;
 
   constructor(options: PublisherOptions) {
@@ -38,9 +38,9 @@ export class MetadataPublisher {
   }
 
   /**
-   * Applies the newest image once it contains this broker's registration. Earlier images are history, and applying
-   * them would do harm: when a topic was deleted and created again, the replay first shows the deleted one, but the
-   * new one's log is already here.
+   * Applies the newest image once it contains this broker's registration. Earlier images are skipped, because applying
+   * them would do harm. If a topic was deleted and created again, they would show the deleted topic while the local log
+   * already belongs to the new topic.
    */
   catchUp(): void {
     const { epoch, context: { metadata } } = this.#options;
@@ -64,7 +64,7 @@ export class MetadataPublisher {
     metadata.expect(applied);
   }
 
-  /** Opens logs and takes roles, one partition a step. */
+  /** Opens logs and takes roles, one partition per step. */
   #begin(image: MetadataImage, change: MetadataChange): Generator<void> {
     const { context } = this.#options;
     if (change.configs.length > 0) applyBrokerConfigs(context, image);

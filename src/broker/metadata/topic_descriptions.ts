@@ -26,7 +26,7 @@ export class TopicDescriptions {
     this.#metadata = metadata;
   }
 
-  /** The description for a response of `apiVersion`. Other responses share it. */
+  /** Returns the description of a topic for a response of `apiVersion`. The object is shared with other responses. */
   of(topic: TopicImage, apiVersion: number): TopicDescription {
     const { brokers } = this.#metadata.image;
     if (brokers !== this.#brokers) {

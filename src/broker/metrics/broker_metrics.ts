@@ -71,7 +71,7 @@ export class BrokerMetrics {
   /** The groups that this broker coordinates; yields null now and then during long work. */
   *groups(): Generator<CoordinatedGroup | null> {
     const nowMs = this.broker.platform.clock.wallMs();
-    // Shards may be added or removed during the iteration.
+    // Iterates over a copy, because shards may be added or removed meanwhile.
     for (const runner of [...this.broker.groups.shards]) {
       if (!runner.isLoaded) continue;
       for (const { group, offsets } of runner.shard.summaries()) {
@@ -193,5 +193,5 @@ function spaceOf(ask: () => { totalBytes: number; freeBytes: number }) {
   }
 }
 
-/** How much longer than allowed a transaction may be open before it counts as late, as in Kafka. */
+/** As in Kafka, a transaction counts as late once it has been open this much longer than allowed. */
 const TIMEOUT_MARGIN_MS = 300_000;

@@ -185,7 +185,7 @@ function groupsByState({ groups }: BrokerContext): ReadonlyMap<string, number> {
   return byState;
 }
 
-/** The transactions that a broker coordinates; there may be very many, so they are read once for all rows. */
+/** Counts the transactions that a broker coordinates. There may be very many, so one pass serves all metric rows. */
 function countTransactions(broker: BrokerContext | null) {
   const nowMs = broker?.platform.clock.wallMs() ?? 0;
   const byState = new Map<string, number>();

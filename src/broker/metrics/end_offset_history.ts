@@ -1,6 +1,6 @@
 /**
- * Records the high watermarks of partitions over time, which give the age of records that a group has not consumed.
- * They are sampled about once a second, so appends cost nothing.
+ * Records the high watermarks of partitions over time. This history gives the age of the records that a group has not
+ * consumed. The watermarks are sampled about once a second, which adds no cost to appends.
  */
 
 import { partitionPoint } from "../../core/collections/lists.ts";
@@ -67,7 +67,7 @@ export class EndOffsetHistory {
     const end = history.moves.at(-1)?.endOffset ?? history.startOffset;
     if (highWatermark === end) return;
     if (highWatermark < end) {
-      // The log was truncated, so the history describes other records.
+      // The log was truncated, so the history describes records that no longer exist.
       history.startOffset = highWatermark;
       history.moves = [];
       return;

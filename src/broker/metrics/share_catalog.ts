@@ -60,7 +60,7 @@ export const shareMetrics: Metrics<BrokerView> = [
   }),
 ];
 
-/** The stored state is used, because a leader has none in memory for a group without workers. */
+/** Uses the stored state, because a leader keeps no state in memory for a group without workers. */
 function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
   const lags = new Map<string, number>();
   for (const runner of broker?.shares.coordinator.shards ?? []) {

@@ -35,7 +35,7 @@ export interface Offer {
   records: Uint8Array;
   /** The result of the check of its records, if there was one. */
   checked: SoundRecords | undefined;
-  /** The permission of its transaction's coordinator, where the log needs one. */
+  /** The permission from the transaction's coordinator, if the log requires it. */
   guard: VerificationGuard | null;
 }
 
@@ -49,8 +49,8 @@ export interface Refusal {
 }
 
 /**
- * Null passes the batch to the next step. A promise ends the steps: the batch is prepared while other requests are
- * served.
+ * The result of a step. Null passes the batch to the next step. A promise stops the steps: the batch is then prepared
+ * while other requests are served.
  */
 export type Verdict = Refusal | AppendRefused | Promise<Prepared> | null;
 type Step = (offer: Offer) => Verdict;
@@ -116,7 +116,8 @@ function checkForm({ records, attempt: { request, context } }: Offer): Verdict {
   if (records.length === 0) return refuse(ErrorCode.INVALID_RECORD, "missing record batch");
   const batch = new BatchCursor(records);
   if (!batch.next()) {
-    // The log reports other faults. A truncated batch is not a corruption that a retry could fix.
+    // Rejects only a truncated batch here; the log reports other faults. The error is INVALID_RECORD, because a retry
+    // could not fix this batch.
     return batch.fault === "truncated" ? refuse(ErrorCode.INVALID_RECORD, "incomplete record batch") : null;
   }
   if (batch.nextAt < records.length) {
@@ -161,7 +162,7 @@ function checkDiskSpace({ broker: { diskGuard, replicas }, partition, records }:
 }
 
 function checkSchemas(offer: Offer, rules: SchemaRules): Verdict {
-  // The log refuses a corrupt batch before anything is decompressed.
+  // Passes a corrupt batch on without decompressing it. The log will reject it.
   if (verifyBatch(offer.records, 0, FROM_PRODUCER) !== null) return null;
   const place = { topic: offer.partition.topic, rules };
   return prepare(offer).then(async (ready) => {

@@ -104,7 +104,7 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
   const { steps, rechecks } = offer.partition.settings.admission;
   if (prepared !== undefined) {
     if ("error" in prepared) return prepared;
-    // The bytes of the request may have been released with the connection.
+    // Uses the prepared copy, because the request's bytes may have been released when the connection closed.
     offer.records = prepared.records;
     offer.checked = prepared.checked;
   }
@@ -116,8 +116,8 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
 }
 
 function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
-  // A new leader may still have the missing records. Producers treat this error as data loss, and librdkafka treats it
-  // as fatal.
+  // Avoids the out-of-order error if this broker may have lost leadership, because a new leader may have the missing
+  // records. Producers treat this error as data loss, and librdkafka treats it as fatal.
   const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
   const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };

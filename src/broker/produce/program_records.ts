@@ -23,8 +23,8 @@ export function mayWritePrograms(access: Access, asker: Asker): boolean {
 }
 
 /**
- * Returns the batch with a sender header, which replaces any existing one. Null unless there is exactly one valid
- * batch, uncompressed and not transactional.
+ * Returns the batch with a sender header, which replaces any existing sender header. The input must be exactly one
+ * valid, uncompressed, non-transactional batch; otherwise the result is null.
  */
 export function signedBatch(bytes: Uint8Array | null, sender: Principal): Uint8Array | null {
   if (bytes === null || verifyBatch(bytes, 0, { fromProducer: true }) !== null) return null;

@@ -39,8 +39,8 @@ export interface Recompression {
 }
 
 /**
- * The recompression that `records` need; null when they have the right codec, when the topic keeps the producer's
- * codec, or when the batch is invalid, which the log will report.
+ * Returns the recompression that `records` need. Returns null if they already have the right codec, or if the topic
+ * keeps the producer's codec. Also returns null for an invalid batch, which the log will report.
  */
 export function recompressionOf(records: Uint8Array, config: TopicConfig): Recompression | null {
   const type = config["compression.type"];
@@ -99,7 +99,7 @@ export function refuseRecompression(error: unknown): AppendRefused {
   return { error: "invalid-record", message: "produce: the records cannot be read" };
 }
 
-/** The offsets have gaps if the record count in the header differs from the number of offsets. */
+/** Whether the offsets have no gaps: the record count in the header equals the number of offsets. */
 export function isDense({ recordsCount, lastOffsetDelta }: BatchView): boolean {
   return recordsCount > 0 && lastOffsetDelta === recordsCount - 1;
 }

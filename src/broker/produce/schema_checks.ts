@@ -36,8 +36,8 @@ export class SchemaChecks {
   }
 
   /**
-   * The reason why a valid batch may not be stored; null when it may be stored. `bytes` must not change during the
-   * check.
+   * Checks a valid batch. Returns the reason to reject it, or null if it may be stored. `bytes` must not change during
+   * the check.
    */
   async check(bytes: Uint8Array, place: CheckedTopic): Promise<AppendRefused | null> {
     const batch = new BatchCursor(bytes);
@@ -78,7 +78,9 @@ interface Open extends SchemaData {
   readonly rule: PartRule;
 }
 
-/** Checks the keys and values of one batch. Those that need the registry or a parser are checked in groups. */
+/**
+ * Checks the keys and values of one batch. Keys and values that need the registry or a parser are checked in groups.
+ */
 class BatchCheck {
   readonly refused: RefusedRecord[] = [];
   readonly #topic: string;

@@ -14,13 +14,15 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 
 const STORE = "remote storage";
 
-/** The data that one replica has at the first offsets of a range, up to `to`. */
+/** The data that one replica has from the start of a range up to the offset `to`. */
 type Holding =
   | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
   /** The replica's log has no batch at these offsets, and the replica knows of no damage. */
   | { readonly kind: "gap"; readonly to: number }
   | { readonly kind: "placeholder"; readonly to: number }
-  /** The replica is damaged too, has a different history, or its log does not cover these offsets. */
+  /**
+   * The replica has no usable data: it is damaged too, its history differs, or its log does not cover these offsets.
+   */
   | { readonly kind: "nothing"; readonly to: number };
 
 /** The best copy that the replicas have for the first offsets of a range. */
@@ -77,7 +79,7 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy
     if (held.kind === "gap") return noRecords(held.to, STORE);
     if (held.kind === "placeholder") return { kind: "lost", to: held.to };
   } catch (error) {
-    // The tier reports a damaged object, and the next attempt retries the read.
+    // A store error is ignored here: the tier reports a damaged object, and the next attempt reads it again.
     if (!(error instanceof StoreError)) throw error;
   }
   return { kind: log.integrity.isLossAccepted ? "lost" : "unknown", to };

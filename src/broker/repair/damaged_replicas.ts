@@ -44,11 +44,14 @@ const MAX_PAUSE_MS = 2_000;
 const REOPEN_MS = 2_000;
 /** How long the directory of an open log may be missing before the log starts again from scratch. */
 const ABSENT_MS = 60_000;
-/** A repair reads and writes whole segments; an end check usually costs one small request. */
+/**
+ * The concurrency limits. A repair reads and writes whole segments, but an end check usually costs only one small
+ * request.
+ */
 const REPAIRS_AT_ONCE = 2;
 const END_CHECKS_AT_ONCE = 64;
 
-/** The work for one replica. */
+/** The repair state of one replica. */
 interface Care {
   /** Ends the pause between two attempts. */
   wake: () => void;
@@ -74,14 +77,17 @@ export class DamagedReplicas {
     if (!this.#cares.has(partition)) return false;
     const { state, localId, log } = partition;
     const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
-    // A short log only has to leave the ISR: it cannot join again before it has caught up.
+    // A short log needs no repair. It only has to leave the ISR, and it cannot join again until it has caught up.
     if (!log.integrity.needsRepair && !this.#parts.logs.mayReopen(log)) {
       return log.isShort && isHeld && state.isr.includes(localId);
     }
     return isHeld || directoryOf(state, localId) === LOST_DIRECTORY;
   }
 
-  /** Whether a follower may fetch: a damaged follower must not catch up and join the ISR before it counts as lost. */
+  /**
+   * Whether a follower may fetch. A damaged follower must wait until it counts as lost; otherwise it could catch up and
+   * join the ISR.
+   */
   mayFollow({ log, state, localId, isPaused }: Partition): boolean {
     if (isPaused) return false;
     return !log.integrity.needsRepair || state.isr.includes(localId) ||
@@ -96,7 +102,7 @@ export class DamagedReplicas {
     void this.#run(partition, care);
   }
 
-  /** Ends all back-offs, because a broker with a copy may have come up, or this broker is stopping. */
+  /** Ends all back-offs. Called when a broker with a copy may have started, or when this broker is stopping. */
   wake(): void {
     for (const care of this.#cares.values()) care.wake();
   }
@@ -117,14 +123,14 @@ export class DamagedReplicas {
 
   #needsCare({ closed, log, awaitsEndCheck }: Partition): boolean {
     if (closed) return false;
-    // Other code reports a disk that has failed completely.
+    // An offline log is handled here only if it can be reopened. Other code reports a disk that has failed completely.
     if (log.offline !== null) return this.#parts.logs.mayReopen(log);
     return awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
   }
 
   async #run(partition: Partition, care: Care): Promise<void> {
     const { timers, onChanged } = this.#parts;
-    // The caller is in the middle of a read, an append or a change of the metadata.
+    // Yields first, because the caller is in the middle of a read, an append or a metadata change.
     await timers.yield();
     for (
       let pauseMs = FIRST_PAUSE_MS;
@@ -192,8 +198,8 @@ export class DamagedReplicas {
 }
 
 /**
- * Drops the local segments up to the last missing segment that remote storage has: consumers read them from remote
- * storage.
+ * Finds the last missing segment that remote storage has, and drops the local segments up to it. Consumers then read
+ * these segments from remote storage.
  */
 function leaveToStore(log: PartitionLog): void {
   const last = log.segments.list.findLast((segment) =>

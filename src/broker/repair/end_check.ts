@@ -1,7 +1,7 @@
 /**
- * An elected replica that may have lost its last records first copies them from the other replicas. Otherwise the other
- * replicas would truncate their logs to its end, and the last copies would be lost (the unclean recovery of KIP-966,
- * done by the elected replica).
+ * An elected replica that may have lost its last records copies them from the other replicas before it leads. Otherwise
+ * the other replicas would truncate their logs to match, and the last copies would be lost. This is the unclean
+ * recovery of KIP-966, done by the elected replica.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -20,8 +20,8 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
- * Queries every live replica once. A log that is known to be short also waits for the other replicas, or for an
- * operator. The offsets that no replica has then become a range to repair, so that they are not assigned to other
+ * Queries every live replica once. If the log is known to be short, the check also waits for the other replicas, or for
+ * an operator. Offsets that no replica has are then marked as a range to repair, so that they are not assigned to other
  * records. Throws DiskError.
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
@@ -47,7 +47,10 @@ export async function checkEnd(others: Others, partition: Partition): Promise<vo
   partition.onEndChecked(compared);
 }
 
-/** The offset from which another replica has records that this one should have; null when it has none. */
+/**
+ * The first offset at which another replica has records that the local replica should have. Null if there are no such
+ * records.
+ */
 function continuationOf(partition: Partition, other: ReplicaAnswer): number | null {
   const own = historyOf(partition);
   const { logStartOffset, logEndOffset } = partition.log;
@@ -62,7 +65,10 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   return otherEpoch > ownEpoch && common > 0 ? common : null;
 }
 
-/** The epoch of a log at the time when all its records were deleted; -1 for other logs, and when unknown. */
+/**
+ * If all records of a log were deleted, returns its epoch at that time. Returns -1 for other logs, or if the epoch is
+ * unknown.
+ */
 function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
   const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
   return isEmptied && epochs.latestEpoch < leaderEpoch ? epochs.latestEpoch : -1;
@@ -93,12 +99,13 @@ async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswe
   return await log.flush();
 }
 
-/** Continues the log with the response for `offset`. False when the log did not accept it. */
+/** Extends the log with the response for `offset`. Returns false if the log rejects the data. */
 async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: number): Promise<boolean> {
   const { batches, missingTo } = answer;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
   const logStartOffset = Math.max(answer.logStartOffset, log.logStartOffset);
-  // Retention or DeleteRecords has removed everything that this log has, perhaps up to the middle of a batch.
+  // The other replica has deleted all offsets of this log, by retention or DeleteRecords. Its log start may be in the
+  // middle of a batch.
   if (logStartOffset >= log.logEndOffset && Math.min(baseOffset, offset) !== log.logEndOffset) {
     const start = Math.min(baseOffset, offset);
     await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));

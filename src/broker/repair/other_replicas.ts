@@ -17,7 +17,10 @@ import type { Peers } from "../peers.ts";
 
 /** Kafka lets a request with this id read from followers too, up to their high watermark. */
 const DEBUGGING_REPLICA_ID = -2;
-/** The timeouts for a response without records, which a new leader waits for, and for a response with records. */
+/**
+ * The probe timeout applies to a response without records, which a new leader waits for. The copy timeout applies to a
+ * response with records.
+ */
 const PROBE_TIMEOUT_MS = 2_000;
 const COPY_TIMEOUT_MS = 15_000;
 
@@ -32,7 +35,7 @@ export interface ReplicaAnswer extends History {
   readonly id: NodeId;
   readonly logStartOffset: number;
   readonly highWatermark: number;
-  /** The end of the range that the replica lacks at the offset; -1 when it lacks nothing there. */
+  /** If the replica lacks the requested offset, the end of the missing range. Otherwise -1. */
   readonly missingTo: number;
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
@@ -117,8 +120,8 @@ export function lastEpochOf({ epochs, logEndOffset }: History): number {
 }
 
 /**
- * The offset below which two logs are identical, because both have the preceding record from the same leader (KIP-101);
- * 0 when they share no record.
+ * The offset below which two logs are identical; 0 if they share no record. They are identical below an offset if both
+ * got the preceding record from the same leader (KIP-101).
  */
 export function commonEnd(one: History, other: History): number {
   const spans = ({ epochs, logEndOffset }: History) =>

@@ -11,7 +11,7 @@ import { ClusterRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
-/** The most bytes in a response, beyond its first batch. */
+/** The maximum size of a response. The first batch may exceed it. */
 export const REPAIR_BYTES = 2 * 1024 * 1024;
 
 /** Reads the first partition of the request. An error means that the sender should retry. */
@@ -49,7 +49,7 @@ export async function answerRepair(
       partitions: [{ ...answer, abortedTransactions: null, records: read.records }],
     }],
     logEndOffset,
-    // Compaction may have left no batch before the next damage.
+    // Compaction may have removed all batches between the offset and the next damaged range.
     missingTo: missing?.to ??
       (read === NO_RECORDS && isThere && partitionMaxBytes > 0
         ? log.integrity.unreadableFrom(fetchOffset)?.from ?? logEndOffset

@@ -40,7 +40,10 @@ function translate(topic: TopicConfig): LogConfig {
   };
 }
 
-/** With remote storage, `local.retention.*` limits the disk; -2 there means the limit of the topic. */
+/**
+ * With remote storage, `local.retention.*` limits the local log. A value of -2 means that the topic's overall limit
+ * applies.
+ */
 function retentionOf(
   topic: TopicConfig,
 ): Pick<LogConfig, "retentionMs" | "retentionBytes" | "tier" | "deletesStored"> {

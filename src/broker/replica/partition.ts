@@ -1,9 +1,9 @@
 /**
- * One partition with a replica on this broker: its log, leader, in-sync replicas and high watermark, up to which
- * consumers may read and acks=all is confirmed. A leader with followers has a {@link LeaderState}; a single replica has
- * none. A follower gets its records from the fetcher for its leader, which also truncates the log where it diverges.
- * This broker does not act as leader, even if the metadata says so, while the log is being truncated or its end may
- * lack records that other replicas have.
+ * One partition with a replica on this broker: its log, leader, in-sync replicas and high watermark. Consumers may read
+ * up to the high watermark, and acks=all waits for it. A leader with followers has a {@link LeaderState}; a single
+ * replica has none. A follower gets its records from the fetcher for its leader, which also truncates the log where it
+ * diverges. In two cases this broker does not act as leader although the metadata says so: while the log is being
+ * truncated, and while its end may lack records that other replicas have.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -29,8 +29,8 @@ import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/le
 
 const SINGLE_REPLICA = 1;
 /**
- * The timeout for a follower's response in the end check. A starting follower fetches before it serves requests, and
- * Kafka and older releases never respond to repair requests.
+ * The timeout for a follower's response in the end check. The response may not come: a starting follower fetches before
+ * it serves requests, and Kafka and older releases never respond to repair requests.
  */
 const AHEAD_TIMEOUT_MS = 10_000;
 const NOBODY: readonly NodeId[] = [];
@@ -91,7 +91,7 @@ export class Partition {
     return this.#log;
   }
 
-  /** Switches to the complete copy of its log in another log directory, or to the log that was opened again. */
+  /** Switches to another log object: either the complete copy in another log directory, or the reopened log. */
   useLog(copy: PartitionLog): void {
     this.#log = copy;
     // Requests that waited for a flush of the old log now wait for a flush of the copy.
@@ -123,8 +123,8 @@ export class Partition {
   }
 
   /**
-   * The start offset for responses to consumers. It is -1 (unknown) until the remote segments are loaded, and on
-   * followers, which know only their local log.
+   * The log start offset that is reported to consumers. It is -1 (unknown) until the remote segments are loaded. It is
+   * also -1 on followers, which know only their local log.
    */
   get toldStartOffset(): number {
     const isKnown = this.tier?.isLoaded ?? (this.#isLeader || this.log.config.tier === null);
@@ -185,7 +185,7 @@ export class Partition {
 
   /** Applies the partition's next state from the metadata log, or from the controller's response to its leader. */
   update(state: PartitionImage): void {
-    // The controller's response may have arrived before the metadata log.
+    // Ignores an older state. The controller's response may have delivered a newer state before the metadata log did.
     if (state.partitionEpoch < this.#state.partitionEpoch) return;
     const before = this.#state;
     this.#state = state;
@@ -251,7 +251,7 @@ export class Partition {
     this.#leading?.onAppend(this.log.logEndOffset);
     const result = this.log.append(records, options);
     if (result.error !== null || result.duplicate) return result;
-    // No other replica can continue this log any more.
+    // After this append, no other replica can have records that continue this log.
     this.#log.integrity.isEndProven = true;
     this.fetches.onAppended(records.length);
     if (!this.log.mustFlushForAck) this.#advance();
@@ -272,7 +272,7 @@ export class Partition {
   async flushed(endOffset: number): Promise<boolean> {
     const { log } = this;
     const durable = await log.flushedTo(endOffset);
-    // The log has moved to another directory, and its copy there is flushed.
+    // The log has moved to another directory meanwhile, so flush the copy there.
     if (!durable && log !== this.log) return await this.flushed(endOffset);
     if (durable && this.isLeader) this.#advance();
     return durable;
@@ -283,7 +283,7 @@ export class Partition {
     if (this.highWatermark >= endOffset) return true;
     if (!this.#isLeader) return Promise.resolve(false);
     const reached = this.#waiters.wait(endOffset);
-    // The request waits for the high watermark, which the flush advances.
+    // Starts a flush. The request waits for the high watermark, which advances only after the flush.
     if (this.acksNeedFlush) {
       void this.flushed(endOffset).then((durable) => {
         if (!durable) this.#waiters.onLost();
@@ -318,7 +318,7 @@ export class Partition {
 
   /**
    * Checks whether a follower has fallen behind or may be in sync again. Call it periodically, and when brokers start
-   * or stop, because an idle follower does not repeat its offsets.
+   * or stop. Fetches alone are not enough, because an idle follower does not repeat its offsets.
    */
   checkIsr(): void {
     const leading = this.#leading;
@@ -326,13 +326,14 @@ export class Partition {
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
-    // The wait for an out-of-sync replica may have timed out.
+    // The high watermark may advance now, because the wait for an out-of-sync replica may have timed out.
     this.#advance();
   }
 
   /** The ISR to request from the controller; null when it need not change, or a request is in progress. */
   proposeIsr(brokerEpoch: number): IsrProposal | null {
-    // The followers of an offline log cannot fetch, and one of them should lead.
+    // A leader with an offline log does not change the ISR. Its followers cannot fetch, but one of them should become
+    // the leader.
     if (!this.#isLeader || this.log.offline !== null) return null;
     const { leaderEpoch, partitionEpoch } = this.#state;
     const members = this.#leading === null
@@ -474,7 +475,7 @@ export class Partition {
     this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
     const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
     if (!this.#isLeader) {
-      // A leader that pauses must remember the ISR that it has requested.
+      // An elected leader keeps its state while it is paused, because it must remember the ISR that it has requested.
       if (this.#isElected) this.#leading?.update(state, at);
       else this.#leading = null;
       if (!wasLeader) return;
@@ -491,17 +492,18 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // A follower's records count only once they are flushed, and possibly no other code triggers that flush.
+    // Starts a flush. Records that were appended as a follower count only once they are flushed, and there may be no
+    // other trigger.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 
-  /** A single replica only has to report that its log is complete (KIP-704). */
+  /** The proposal of a single replica. It only has to report that its log is complete (KIP-704). */
   #proposeAlone(brokerEpoch: number): readonly IsrMember[] | null {
     if (this.#state.leaderRecoveryState === 0) return null;
     return [{ brokerId: this.#context.nodeId, brokerEpoch }];
   }
 
-  /** The end offset of this replica: with `flush.messages=1`, of its flushed records. */
+  /** The end offset of this replica. With `flush.messages=1`, only flushed records count. */
   #localEndOffset(): number {
     return this.acksNeedFlush ? this.log.flushedOffset : this.log.logEndOffset;
   }
@@ -529,7 +531,8 @@ export class Partition {
 
   #replicatedOffset(): number {
     if (this.#alone) return this.#localEndOffset();
-    // Records on too few replicas are not committed: a replica of the ELR could lack them (KIP-966).
+    // The high watermark does not advance with too few in-sync replicas, because a replica in the ELR could lack the
+    // records (KIP-966).
     if (this.#leading === null || !this.hasEnoughInSync) return -1;
     const nowMs = this.#context.clock.monotonicMs();
     return this.#leading.replicatedOffset(this.#localEndOffset(), this.log.logEndOffset, nowMs);

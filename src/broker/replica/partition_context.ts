@@ -20,7 +20,10 @@ export interface PartitionSettings {
   readonly minInSyncReplicas: number;
   /** The steps that producer batches pass before the append. */
   readonly admission: Admission;
-  /** The sides on which its replication is throttled while it is out of sync (KIP-73). */
+  /**
+   * Whether replication is throttled on the leader side and on the follower side while a replica is out of sync
+   * (KIP-73).
+   */
   readonly throttled: ThrottledSides;
 }
 
@@ -28,7 +31,7 @@ export interface PartitionSettings {
 export interface PartitionContext extends LeaderContext {
   readonly clock: Clock;
   readonly counters: BrokerCounters;
-  /** The leader wants another ISR; {@link Partition.proposeIsr} returns it. */
+  /** Called when the leader wants to change the ISR. {@link Partition.proposeIsr} returns the new ISR. */
   readonly onIsrWish: (partition: Partition) => void;
   /** Called when the partition starts or suspends its role without a metadata change. */
   readonly onLateRole: (partition: Partition) => void;

@@ -48,7 +48,7 @@ export interface ReplicaEvents {
   readonly onIsrWish: (partition: Partition) => void;
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
-  /** Called when a partition takes its role later than the metadata assigned it. */
+  /** Called when a partition takes its role with a delay, after the metadata that assigned the role was applied. */
   readonly onLateRole: (partition: Partition) => void;
   /** Called when a partition is opened late, because its log could not be opened earlier. */
   readonly onLate: (partition: Partition) => void;
@@ -198,7 +198,7 @@ export class ReplicaManager {
     return this.#whyNotHere(this.#byId.get(topicId), index);
   }
 
-  /** Whether this broker will lead a partition once its log is checked. If so, that check is prioritized. */
+  /** Whether this broker will lead a partition once its log is checked. If so, this call also prioritizes the check. */
   isAwaited(topic: string, index: number): boolean {
     const unopened = this.#byName.get(topic)?.unopened.get(index);
     return unopened?.state.leader === this.#parts.nodeId &&
@@ -216,8 +216,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Updates logs and roles to match `image`, which differs from the last one by `change`, one partition per step. The
-   * caller may do other work between the steps; {@link close} ends them.
+   * Updates logs and roles to match `image`, one partition per step. `change` is the difference from the previous
+   * image. The caller may do other work between the steps. {@link close} cancels the remaining steps.
    */
   *apply(image: MetadataImage, change: MetadataChange): Generator<void> {
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
@@ -231,8 +231,9 @@ export class ReplicaManager {
   }
 
   /**
-   * Renames the logs that the metadata does not assign to this broker. Their topics may have been deleted while this
-   * broker was down, but the metadata may also belong to another cluster. So the logs are kept, as in Kafka.
+   * Renames the logs that the metadata does not assign to this broker. As in Kafka, they are not deleted. Their topics
+   * may have been deleted while this broker was down, but it is also possible that the metadata belongs to another
+   * cluster.
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
@@ -318,7 +319,8 @@ export class ReplicaManager {
     if (logs.unchecked.has(partitionDirectoryName(name, index))) return;
     try {
       const existing = logs.get(name, index);
-      // Its log is on a disk that may come back, so a second log in another directory would only waste space.
+      // Creates no new log if the partition's directory has failed. The disk may come back, so a second log in another
+      // directory would only waste space.
       if (existing === undefined && hasFailed(directoryOf(state, nodeId))) return;
       // The log of a deleted topic must not become data of a new topic with the same name (KIP-516).
       if (existing !== undefined && existing.topicId !== null && existing.topicId !== id) {
@@ -358,7 +360,7 @@ export class ReplicaManager {
     if (partition !== undefined) this.events.onLate(partition);
   }
 
-  /** Called when a log has been checked and opened, or has been deleted so that its name is free. */
+  /** Called when a log has been checked and opened, or when a log has been deleted and its name is free again. */
   #onSettled({ topic, partition: index }: TopicPartition): void {
     if (this.isClosed) return;
     const hosted = this.#byName.get(topic);

@@ -1,6 +1,6 @@
 /**
- * The follower's side of an incremental fetch session (KIP-227): each request contains only partitions whose state
- * the leader does not know yet, and those to remove. Idle partitions cost nothing.
+ * The follower's side of an incremental fetch session (KIP-227). Each request lists only the partitions whose state the
+ * leader does not know yet, and the partitions to remove. Idle partitions cost nothing.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -9,7 +9,7 @@ import type { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Encodable } from "../../protocol/schema.ts";
 import type { FollowedPartition } from "./followed_partition.ts";
 
-/** A new session, or requests without one. */
+/** The epoch of a request that starts a new session, or that has no session. */
 const INITIAL_EPOCH = 0;
 
 type FetchRequest = Encodable<typeof fetch["request"]>;
@@ -81,7 +81,8 @@ export class FetchRequests {
   }
 
   /**
-   * The leader has responded with this session id; 0 when it keeps no session, so that every request is a full fetch.
+   * Handles the session id in the leader's response. An id of 0 means that the leader keeps no session, so every
+   * request is a full fetch.
    */
   onAnswer(sessionId: number, ready: () => Iterable<FollowedPartition>): void {
     const isNew = sessionId !== this.#sessionId;

@@ -48,8 +48,8 @@ export class FollowedPartition {
   /** Whether the last fetched records begin before the log's end. */
   isMisplaced = false;
   /**
-   * Whether this leader has compared the log with its own and found no divergence. Until then, the leader's offsets do
-   * not apply to this log.
+   * Whether this leader has compared the local log with its own log and found no divergence. Until then, the leader's
+   * offsets do not apply to the local log.
    */
   #isMatched = false;
 
@@ -63,8 +63,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Whether the response to this request still fits the log. With two requests in progress, both responses may
-   * contain the same records.
+   * Whether the response to this request can still be applied to the log. With two requests in progress, both responses
+   * may contain the same records.
    */
   awaits(requestNumber: number): boolean {
     return this.isActive && this.isReady && this.sentIn <= requestNumber &&
@@ -100,8 +100,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Applies the leader's offsets, which are valid regardless of the rest of the response; the session does not repeat
-   * them. Returns whether the leader needs this follower's new offsets.
+   * Applies the leader's offsets even if the rest of the response is not used. They are still valid, and the session
+   * does not repeat them. Returns whether the leader needs this follower's new offsets.
    */
   takeProgress(data: FetchedData): boolean {
     const isTrue = this.isActive && this.isReady && this.#isMatched && data.errorCode === ErrorCode.NONE;
@@ -118,8 +118,8 @@ export class FollowedPartition {
   }
 
   /**
-   * The start offset of a batch that spans the end of this log, if the leader has deleted all records of this log
-   * (DeleteRecords); otherwise -1.
+   * If the leader has deleted all records of this log (DeleteRecords) and a received batch spans the end of this log,
+   * returns the batch's start offset. Otherwise returns -1.
    */
   startOfSplitBatch({ records, logStartOffset }: FetchedData): number {
     const { log } = this.partition;
@@ -132,8 +132,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Starts a new log with the received records, whose first batch begins at `offset`, before the leader's log start.
-   * The records must be used now: a fetch for records that the leader has deleted would be out of range.
+   * Starts a new log with the received records. Their first batch begins at `offset`, before the leader's log start
+   * offset. The records must be used now, because fetching them again would fail as out of range.
    */
   async startWith(offset: number, data: FetchedData): Promise<Taken> {
     const { log } = this.partition;

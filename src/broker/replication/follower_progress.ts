@@ -50,11 +50,12 @@ export class FollowerProgress {
   }
 
   /**
-   * The leader is about to append: a follower that has all records so far was caught up at `heardMs`, the time of its
-   * last fetch.
+   * Called before the leader appends. A follower that has all records so far counts as caught up at `heardMs`, the time
+   * of its last fetch.
    */
   onAppend(leaderEndOffset: number, heardMs: number): void {
-    // Its progress from before it left the ISR says nothing about when it will catch up.
+    // Ignores a follower that has not fetched since it left the ISR. Its earlier progress does not show when it will
+    // catch up.
     if (this.#fetchMs === -Infinity) return;
     if (this.endOffset === leaderEndOffset && heardMs > this.caughtUpMs) this.caughtUpMs = heardMs;
   }

@@ -1,7 +1,8 @@
 /**
- * Requests ISR changes from the controller (AlterPartition, KIP-497): followers that caught up join the ISR, those
- * that fell behind leave it, and a leader whose log is complete after an unclean election reports that (KIP-704). One
- * request is in progress at a time, with all partitions that need a change; each has one change at a time.
+ * Requests ISR changes from the controller (AlterPartition, KIP-497). Followers that caught up join the ISR, and
+ * followers that fell behind leave it. After an unclean election, a leader also reports that its log is complete
+ * (KIP-704). One request is in progress at a time, and it covers all partitions that need a change. Each partition has
+ * at most one pending change.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -87,7 +88,7 @@ export class IsrManager {
 
   async #ask(): Promise<void> {
     this.#isAsking = true;
-    // All changes caused by one image or one fetch go into one request.
+    // Yields first, so that all changes caused by one image or one fetch go into one request.
     await this.#parts.timers.yield();
     while (!this.#stopped) {
       const wishes = this.#take();
@@ -191,7 +192,8 @@ export class IsrManager {
       case ErrorCode.FENCED_LEADER_EPOCH:
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
-        // The controller is ahead: until its metadata arrives, members of both ISRs may count.
+        // The controller has a newer state. Until that state arrives in the metadata, members of both ISRs may count as
+        // in sync.
         this.#parts.logger.info("the partition changed during the request", fields);
         return true;
       default:
@@ -211,9 +213,9 @@ export class IsrManager {
       before: state.isr.join(","),
     });
     this.#changed.push(`${partition.topic}-${partition.index}`);
-    // A smaller ISR applies only once it arrives in the metadata. min.insync.replicas may have been raised before the
-    // ISR shrank, and the only in-sync replica would then commit records that an eligible leader (KIP-966) lacks.
-    // Kafka's leaders do commit such records.
+    // A smaller ISR takes effect only when it arrives in the metadata, because min.insync.replicas may have been raised
+    // before the ISR shrank. With the old minimum, the only in-sync replica would commit records that an eligible
+    // leader (KIP-966) lacks. Kafka's leaders do commit such records.
     if (!state.isr.every((id) => isr.includes(id))) return;
     partition.update({
       ...state,

@@ -165,7 +165,8 @@ export class LeaderFetcher {
 
   /** Sends the next request if one is due. */
   #pump(): void {
-    // A request without partitions would get an immediate response, in an endless loop.
+    // Sends nothing if no partition is ready. A request without partitions would get an immediate response, which would
+    // cause an endless loop.
     if (this.#closed || this.#readyCount === 0 || this.#backoff !== null) return;
     const connection = this.#connection;
     if (connection === null) return this.#connect();
@@ -175,8 +176,8 @@ export class LeaderFetcher {
     this.#inFlight++;
     const { settings, self } = this.#parts;
     const { id, epoch } = self();
-    // After a new registration a broker reports everything again, because the leader checks the broker epoch
-    // (KIP-903).
+    // Restarts the session after this broker has registered again. All partitions must be reported again, because the
+    // leader checks the broker epoch (KIP-903).
     if (epoch !== this.#sessionOf && this.#inFlight === 1) {
       this.#requests.restart(this.#ready());
       this.#sessionOf = epoch;
@@ -267,7 +268,8 @@ export class LeaderFetcher {
       case ErrorCode.FETCH_SESSION_ID_NOT_FOUND:
       case ErrorCode.INVALID_FETCH_SESSION_EPOCH:
       case ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR:
-        // A request that overtook this one was rejected too; start a new session once its response has arrived.
+        // If a second request is in progress, it was rejected too. The new session starts once its response has
+        // arrived.
         if (this.#inFlight > 0) return;
         this.#requests.restart(this.#ready());
         return this.#pump();

@@ -1,7 +1,7 @@
 /**
- * The producers of a leader's log that wrote before an offset (FetchSnapshot). Without them, a follower whose log
- * begins at that offset would treat a retried batch as new if it became the leader. Kafka's followers get the producers
- * from remote storage.
+ * Fetches the state of the producers that wrote to the leader's log before an offset (FetchSnapshot). A follower whose
+ * log begins at that offset needs this state. Otherwise, as leader, it would treat a retried batch as new. Kafka's
+ * followers get this state from remote storage.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";

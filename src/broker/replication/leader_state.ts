@@ -1,8 +1,8 @@
 /**
  * The state of a leader with followers: the progress of each follower, the committed ISR, the requested ISR, and the
- * resulting high watermark. While an ISR change is in progress, it is unknown which ISR applies (KIP-497). The high
- * watermark waits for the members of both: a replica that is being added may already have been elected, and a replica
- * that is being removed may still be elected.
+ * resulting high watermark. While an ISR change is in progress, it is unknown which ISR applies (KIP-497). So the high
+ * watermark waits for the members of both ISRs. A replica that is being added may already be electable, and a replica
+ * that is being removed may still be electable.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -31,13 +31,13 @@ export interface LeaderContext {
   readonly heardMs: (id: NodeId) => number;
 }
 
-/** A replica in a proposed ISR with the epoch of its broker as the leader knows it; -1 unknown. */
+/** A replica in a proposed ISR, with its broker epoch as known to the leader. The epoch is -1 if unknown. */
 export interface IsrMember {
   readonly brokerId: NodeId;
   readonly brokerEpoch: number;
 }
 
-/** The leader's own time in monotonic milliseconds, and its offsets, when it checks its followers. */
+/** The leader's offsets and monotonic time, in milliseconds, at the moment when it checks its followers. */
 export interface LeaderPoint {
   readonly highWatermark: number;
   readonly endOffset: number;
@@ -75,9 +75,10 @@ export class LeaderState {
   }
 
   /**
-   * Applies a state from the controller. Remaining followers keep their progress, unless the epoch changes: they may
-   * have truncated their logs in an intermediate epoch that this leader missed. The leader may already know the state,
-   * because the controller's response arrived before the metadata; such a state does not settle newer requests.
+   * Applies a state from the controller. Remaining followers keep their progress unless the leader epoch changes. In
+   * that case they may have truncated their logs in an intermediate epoch that this leader missed. A state may arrive
+   * twice, first in the controller's response and then in the metadata. The repeated state does not settle newer ISR
+   * requests.
    */
   update(state: PartitionImage, options: { readonly endOffset: number; readonly nowMs: number }): void {
     if (state.leaderEpoch !== this.#state.leaderEpoch) {
@@ -86,8 +87,8 @@ export class LeaderState {
     }
     if (state.partitionEpoch !== this.#state.partitionEpoch) this.#proposed = null;
     for (const follower of this.#followers) {
-      // The high watermark does not wait for a follower that left the ISR, such as a stopping broker, until it has
-      // caught up again.
+      // When a follower leaves the ISR, for example because its broker stops, the high watermark does not wait for it
+      // until it has caught up again.
       const left = this.#state.isr.includes(follower.id) && !state.isr.includes(follower.id);
       if (left) follower.onLeft();
     }
@@ -168,8 +169,8 @@ export class LeaderState {
   }
 
   /**
-   * The ISR to request, when it differs from the committed ISR or the controller must still learn that this leader's
-   * log is complete (KIP-704); otherwise null. The result counts as requested.
+   * Returns the ISR to request, and records it as requested. A request is needed if this ISR differs from the committed
+   * ISR, or if the controller must still learn that this leader's log is complete (KIP-704). Otherwise returns null.
    */
   propose(at: LeaderPoint, brokerEpoch: number): readonly IsrMember[] | null {
     if (this.#proposed !== null) return null;
@@ -194,8 +195,9 @@ export class LeaderState {
   }
 
   /**
-   * Having all committed records is not enough to join. With fewer in-sync replicas than min.insync.replicas nothing
-   * more is committed (KIP-966), so a slow replica would join and leave again as fast as the controller responds.
+   * Whether a follower may join the ISR. Having all committed records is not enough, because commits stop while the ISR
+   * is below min.insync.replicas (KIP-966). A slow replica would then join and leave again as fast as the controller
+   * responds.
    */
   #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
     return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&
@@ -208,8 +210,8 @@ export class LeaderState {
   }
 
   /**
-   * The high watermark waits for a follower that is about to join the ISR; otherwise it would keep moving ahead of the
-   * follower.
+   * Whether a follower is about to join the ISR. The high watermark waits for such a follower; otherwise it would keep
+   * moving ahead of the follower.
    */
   #isJoining(follower: FollowerProgress, leaderEndOffset: number, nowMs: number): boolean {
     return follower.isCaughtUp(leaderEndOffset, nowMs, this.#context.maxLagMs) &&

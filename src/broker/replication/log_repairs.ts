@@ -32,9 +32,7 @@ export interface LogRepairsParts {
 /** The back-off after the first failure; it doubles with each further failure, up to the configured back-off. */
 const FIRST_BACKOFF_MS = 10;
 
-/**
- * After this many failures in a row, the mismatch between the leader's records and the end of the log is not transient.
- */
+/** After this many consecutive fetches whose records do not continue the log, the mismatch counts as permanent. */
 const MAX_MISPLACED_FETCHES = 3;
 
 /** The delay after a number of failures in a row. */
@@ -50,8 +48,8 @@ export class LogRepairs {
   }
 
   /**
-   * Prepares a log for the comparison with the leader's. A log without epochs cannot be compared, so it keeps only
-   * records that are certainly replicated. False when this must wait.
+   * Prepares a log for the comparison with the leader's log. A log without epochs cannot be compared, so it keeps only
+   * records that are certainly replicated. Returns false if the comparison must wait.
    */
   prepare(followed: FollowedPartition): boolean {
     const { partition } = followed;
@@ -74,7 +72,7 @@ export class LogRepairs {
       case ErrorCode.OFFSET_OUT_OF_RANGE:
         return void this.#comeIntoRange(followed);
       case ErrorCode.FENCED_LEADER_EPOCH:
-        // There is a newer epoch, which the metadata will contain.
+        // The leader has a newer epoch. The partition waits until the metadata delivers it.
         logger.debug("the leader has a newer epoch", fields);
         return hold(followed);
       case ErrorCode.UNKNOWN_LEADER_EPOCH:
@@ -106,7 +104,8 @@ export class LogRepairs {
       if (to < highWatermark) {
         logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });
       } else if (to < from) logger.info("truncated a log to match the leader", fields);
-      // If the leader returned the same divergence again, the requests would never end.
+      // Backs off if the truncation changed nothing. Otherwise the leader could return the same divergence in an
+      // endless loop.
       const isSame = to === from && log.epochs.latestEpoch === epoch;
       resume(followed, isSame ? backoffMs : 0);
     });
@@ -134,7 +133,9 @@ export class LogRepairs {
     });
   }
 
-  /** Truncates the log to the start of the leader's batch: the offsets of the last local batches are corrupt. */
+  /**
+   * Truncates the log to the start of the leader's batch, because the offsets of the last local batches are corrupt.
+   */
   #realign(followed: FollowedPartition, { records }: FetchedData): void {
     const { logger, backoffMs, hold, resume } = this.#parts;
     const { partition, partition: { log } } = followed;
@@ -162,7 +163,7 @@ export class LogRepairs {
     });
   }
 
-  /** The leader's log neither contains nor continues this log's end: request its start and end offsets. */
+  /** Handles a log end that is outside the leader's log: requests the leader's start and end offsets. */
   async #comeIntoRange(followed: FollowedPartition): Promise<void> {
     const { logger, localId, backoffMs, hold, resume } = this.#parts;
     hold(followed);
@@ -181,9 +182,9 @@ export class LogRepairs {
   }
 
   /**
-   * Truncates a log at an offset, or starts it from scratch when the leader has deleted all records that would remain.
-   * Those records could no longer be verified, and after a crash they would be readable again, because log start
-   * offsets are saved late. False when the request to the leader must be repeated.
+   * Truncates a log at an offset. If the leader has deleted all records that would remain, starts an empty log instead.
+   * Such records could no longer be verified. They would also be readable again after a crash, because log start
+   * offsets are saved with a delay. Returns false if the request to the leader must be repeated.
    */
   async #cutAt(followed: FollowedPartition, offset: number, leaderLogStartOffset: number): Promise<boolean> {
     const { partition } = followed;

@@ -16,7 +16,7 @@ interface Place {
 export class ReplicaFetchers {
   readonly #nodeId: NodeId;
   readonly #create: (leaderId: NodeId) => LeaderFetcher;
-  /** The fetchers by leader, with one slot for each share of the leader's partitions. */
+  /** The fetchers of each leader. Each slot in the array serves a subset of that leader's partitions. */
   readonly #fetchers = new Map<NodeId, (LeaderFetcher | undefined)[]>();
   /** Which leader each followed partition is fetched from, and in which share. */
   readonly #places = new Map<Partition, Place>();
@@ -73,8 +73,8 @@ export class ReplicaFetchers {
   }
 
   /**
-   * Reports a later log start offset to the leader, which would otherwise send consumers here for missing records
-   * (KIP-392).
+   * Reports a raised log start offset to the leader. Otherwise the leader would redirect consumers here for records
+   * that this replica has deleted (KIP-392).
    */
   onExpired(partition: Partition): void {
     const place = this.#places.get(partition);

@@ -82,7 +82,8 @@ export class Replication {
         softwareVersion,
         requestTimeoutMs: settings.requestTimeoutMs,
         login,
-        // Records are appended before the next request is sent, and at most two requests are in progress.
+        // Frames can be reused, because records are appended before the next request is sent and at most two requests
+        // are in progress.
         reusedFrames: MAX_IN_FLIGHT,
       },
       settings,

@@ -20,8 +20,8 @@ export interface ThrottledSides {
 }
 
 /**
- * Cached by the list in the topic's config. The list may have an entry for every replica of the topic, and is checked
- * for each replica.
+ * Caches a set for each list in a topic's config. The list may have an entry for every replica of the topic, and it is
+ * checked for each replica.
  */
 const throttledReplicas = new WeakMap<readonly string[], ReadonlySet<string>>();
 
@@ -31,7 +31,10 @@ function replicasIn(list: readonly string[]): ReadonlySet<string> {
   return replicas;
 }
 
-/** Whether this broker's replica of a partition is throttled, as its topic says: `partition:broker` pairs, or `*`. */
+/**
+ * Whether the topic's config throttles this broker's replica of a partition. The config lists `partition:broker` pairs,
+ * or `*`.
+ */
 export function throttledSides(config: TopicConfig, index: number, nodeId: number): ThrottledSides {
   const names = (list: readonly string[]) => {
     const replicas = replicasIn(list);

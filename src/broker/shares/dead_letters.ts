@@ -25,7 +25,7 @@ import { readBatches } from "./share_reads.ts";
  */
 const MAX_ATTEMPTS = 5;
 const RETRY = { firstMs: 1_000, maxMs: 30_000 };
-/** The maximum number of dead letters, and of bytes of their records, in memory at a time. */
+/** The limits on what is in memory at a time: the number of dead letters, and the bytes of their records. */
 const MAX_LETTERS = 1_000;
 const MAX_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 16 * 1024;
@@ -163,7 +163,7 @@ export class DeadLetterWriter {
     return letters;
   }
 
-  /** The records from `offset` on. Those that retention or compaction has deleted are missing. */
+  /** Reads the records from `offset` on. The result omits records that retention or compaction has deleted. */
   *#read(offset: number): Steps<{ records: Map<number, KafkaRecord>; endOffset: number }> {
     const limits = { offset, maxBytes: READ_BYTES, readCommitted: false };
     for (let attempt = 1;; attempt++) {
@@ -211,7 +211,10 @@ export class DeadLetterWriter {
   }
 }
 
-/** Batches of at most `maxBytes`, unless a single dead letter is larger, and the offsets that each batch covers. */
+/**
+ * Splits dead letters into batches of at most `maxBytes`, and yields each batch with the offsets that it covers. A
+ * single dead letter may exceed the limit.
+ */
 function* batchesOf(
   letters: readonly Letter[],
   maxBytes: number,

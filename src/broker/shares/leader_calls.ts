@@ -94,7 +94,7 @@ export class LeaderCalls {
   }
 }
 
-/** A message as its receiver gets it, with all defaults. */
+/** Returns a message as its receiver would decode it, with all defaults filled in. */
 function decoded<M extends Message>(message: M, version: number, body: Encodable<M>): Decoded<M> {
   const writer = new ByteWriter(256);
   const codec = codecOf(message, version);

@@ -40,7 +40,7 @@ const NOT_LEADER: RequestError = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, 
 
 /** Deadlines that are closer together are handled in one tick. */
 const MIN_TICK_MS = 5;
-/** How long a share partition stays in memory without sessions, besides its longest back-off. */
+/** How long a share partition without sessions stays in memory, in addition to its longest back-off. */
 const IDLE_MS = 300_000;
 
 export class LedShare implements FetchWaiter {
@@ -55,8 +55,8 @@ export class LedShare implements FetchWaiter {
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
   /**
-   * A share partition without sessions is idle. The offsets of an empty group may be altered, so they are loaded again
-   * after an idle phase.
+   * A share partition without sessions is idle. Its offsets are loaded again after an idle phase, because the offsets
+   * of an empty group can be altered.
    */
   #phase: "idle" | "loading" | "serving" = "idle";
   #state: SharePartition | null = null;
@@ -212,7 +212,8 @@ export class LedShare implements FetchWaiter {
       : await this.#reset(stored);
     this.#isReading = false;
     if (typeof startOffset !== "number") return this.close(startOffset);
-    // Back-offs are only in memory, and finding the delayed records again takes time.
+    // Keeps the in-memory state if the stored state is unchanged. Back-offs exist only in memory, and finding the
+    // delayed records again takes time.
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
       stored.stateBatches.length > 0 && (this.#state?.counts.waiting ?? 0) > 0;
     if (!isSame) this.#state = new SharePartition({ ...stored, startOffset }, this.config, this.now());
@@ -224,8 +225,8 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Finds the first offset of a new group, and stores it. Kafka stores it only with the first acknowledgement, so there
-   * a new leader may choose a later offset and skip records.
+   * Finds the first offset of a new group, and stores it at once. Kafka stores it only with the first acknowledgement,
+   * so a new leader in Kafka may choose a later offset and skip records.
    */
   async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
     const { metadata, shares: { leaders, states } } = this.#parts.broker;
@@ -276,7 +277,10 @@ export class LedShare implements FetchWaiter {
     this.#deadLetters.start();
   }
 
-  /** Keeps one timer for the next deadline. An earlier timer is kept, because an extra tick has no effect. */
+  /**
+   * Keeps one timer for the next deadline. A timer that fires earlier is not replaced, because an extra tick is
+   * harmless.
+   */
   #arm(deadlineMs: number, now: Moment): void {
     if (deadlineMs >= this.#timerAtMs) return;
     this.#timer?.cancel();

@@ -19,7 +19,10 @@ export const CLOSE_EPOCH = -1;
 export interface SessionPartition {
   readonly topicId: Uuid;
   readonly index: number;
-  /** Whether the next response must have the partition even without records: it is new, or had an error. */
+  /**
+   * Whether the next response must include the partition even without records, because the partition is new or had an
+   * error.
+   */
   isOwed: boolean;
 }
 

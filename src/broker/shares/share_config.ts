@@ -14,13 +14,13 @@ export interface ShareConfig extends ShareSettings {
   /** Whether a dead letter has the key and value of its record. */
   readonly copiesRecords: boolean;
   /**
-   * Whether a dead letter also has the headers and the worker's reason, and a record stays until its dead letter is
-   * written.
+   * Whether dead letters are whole: they also contain the headers and the worker's reason, and a record is kept until
+   * its dead letter is written.
    */
   readonly hasWholeLetters: boolean;
 }
 
-/** 0 refuses share groups, 1 serves them, 2 adds dead letters. */
+/** The feature level of share groups: 0 disables them, 1 enables them, and 2 adds dead letters. */
 export function shareVersion({ features }: MetadataImage): number {
   return features.get(SHARE_VERSION) ?? 0;
 }

@@ -154,7 +154,7 @@ export class ShareFetch implements ShareWaiter {
     return false;
   }
 
-  /** Reads once and acquires from what was read; returns whether another read may find more. */
+  /** Reads once, and acquires records from the result. Returns whether another read may find more. */
   *#readMore(share: LedShare, acquisition: Acquisition, fetched: Fetched): Steps<boolean> {
     const { partition, config: { readCommitted }, bytesPerRecord, state } = share;
     const offset = this.#isDone ? null : acquisition.nextOffset();
@@ -170,7 +170,7 @@ export class ShareFetch implements ShareWaiter {
     });
     if (this.#isDone || state === null || share.stateToFetch !== state) return false;
     if (batches.length === 0) {
-      // The next round sees where the log begins now.
+      // OFFSET_OUT_OF_RANGE is not treated as an error, because the next round uses the new log start offset.
       const isError = errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE;
       if (isError && fetched.byteLength === 0) fetched.error = { errorCode, errorMessage: null };
       return false;

@@ -77,7 +77,7 @@ export function* readBatches(
     const { lastOffset, producerId } = view;
     while ((aborted.at(-1)?.firstOffset ?? Infinity) <= lastOffset) aborting.add(aborted.pop()!.producerId);
     if (view.isControl) aborting.delete(producerId);
-    // The header of a compressed message of an old format does not have its first offset.
+    // In an old message format, the header of a compressed message does not contain its first offset.
     const firstOffset = view.isWrapper ? next : view.baseOffset;
     next = lastOffset + 1;
     const isAborted = view.isTransactional && aborting.has(producerId);
@@ -101,7 +101,7 @@ const DELIVER_AT = encodeUtf8(DELIVER_AT_HEADER);
 const MAX_DIGITS = 15;
 const DIGIT_ZERO = 0x30;
 
-/** The time in a header's value; -1 when there is none, or it is not a whole number. */
+/** Parses a header value as a time. Returns -1 if the value is missing or not an integer. */
 function dueTimeOf(value: Uint8Array | null): number {
   if (value === null || value.length === 0 || value.length > MAX_DIGITS) return -1;
   let time = 0;

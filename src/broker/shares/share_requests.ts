@@ -53,7 +53,7 @@ export function checkOffsetsChange(
   return groupId === "" ? failure(ErrorCode.INVALID_GROUP_ID) : null;
 }
 
-/** The topic in a request that changes offsets, or its error. */
+/** Looks up a topic for a request that changes offsets. Returns the topic or an error. */
 export function topicToChange(
   { access, metadata }: BrokerContext,
   name: string,

@@ -20,7 +20,7 @@ class ShareCounters {
   /** By the type of the acknowledgement. */
   readonly acknowledged = [0, 0, 0, 0, 0];
   expiredLocks = 0;
-  /** Deleted by retention before they were finished. */
+  /** The number of records that retention deleted before they were finished. */
   deleted = 0;
   deadLetters = 0;
   deadLetterFailures = 0;

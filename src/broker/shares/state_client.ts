@@ -36,7 +36,7 @@ export const stateApis = {
 /** The deadline for starting an attempt; clients time out their requests after 30 s. */
 const PATIENCE_MS = 15_000;
 const RETRY = { firstMs: 10, maxMs: 500 };
-/** How much longer than the coordinator's own timeout its response may take. */
+/** The extra time that a response may take beyond the coordinator's own timeout. */
 const NETWORK_MS = 1_000;
 
 /** Whether a retry may get a different response from the coordinator. */

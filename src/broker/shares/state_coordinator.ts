@@ -61,8 +61,8 @@ export class StateCoordinator {
     if (shard === undefined) return stateError(ErrorCode.NOT_COORDINATOR);
     const response = await shard.request({ ...operation, key });
     if (operation.type !== "initialize" || response.errorCode !== ErrorCode.NONE) return response;
-    // Next, the group records that this state exists. If a power failure lost only the state, nothing would recreate
-    // it.
+    // Flushes the state first, because the group will next record that this state exists. If a power failure lost only
+    // the state, nothing would recreate it.
     const { partition } = shard;
     return await partition.flushed(partition.log.logEndOffset)
       ? response

@@ -1,6 +1,6 @@
 /**
- * The remote store as a broker of its cluster uses it: with the cluster's mark, and only while the cluster's history is
- * allowed to write.
+ * A broker's access to the remote store. The store carries the cluster's mark, and the broker uses it only while the
+ * cluster's history is allowed to write.
  */
 
 import { isAlive } from "../../metadata/image.ts";
@@ -25,7 +25,7 @@ export interface ClusterStoreParts extends TieringServices {
 }
 
 const MIN_RENEWAL_MS = 1_000;
-/** The interval of checks whether the broker has joined its cluster. */
+/** How often to check whether the broker has joined its cluster. */
 const START_MS = 50;
 /** A broker that stops waits this long for the store. */
 const RELEASE_TIMEOUT_MS = 1_000;
@@ -68,7 +68,10 @@ export class ClusterStore {
     return isInTouch() && isAlive(metadata.image, nodeId);
   }
 
-  /** For heartbeats: the terms that this node knows and the metadata lacks; null until the node has found the mark. */
+  /**
+   * The terms to report in heartbeats: those that this node knows but the metadata lacks. Null until the node has found
+   * the cluster's mark.
+   */
   get reportedTerms(): string[] | null {
     const { note } = this.#parts;
     const history = this.#history;
@@ -108,7 +111,10 @@ export class ClusterStore {
     return Math.min(Math.max(intervalMs, MIN_RENEWAL_MS), MAX_RENEWAL_MS);
   }
 
-  /** Nodes that start together must not each mark a folder of their own, so the lowest id goes first. */
+  /**
+   * Returns why this node must not write the mark yet, or null. The node with the lowest id goes first, so that nodes
+   * that start together do not each mark their own folder.
+   */
   #whyNotMark(): string | null {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;
     if (!this.isInTouch) return "this node has not joined its cluster yet";

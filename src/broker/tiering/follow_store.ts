@@ -27,7 +27,7 @@ interface Followed {
   readonly lastId: string | undefined;
 }
 
-/** The rights of a following node: it has the writer's history, and its own writes have no effect. */
+/** The rights of a read-only node: it uses the writer's history, and its own writes have no effect. */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
   readonly #parts: TieringServices & { readonly store: ObjectStore };
@@ -59,7 +59,7 @@ export class StoreFollower implements StoreRights {
   async #read(): Promise<void> {
     const { store, platform, metadata: { image: { clusterId } } } = this.#parts;
     const beganMs = platform.clock.monotonicMs();
-    // The history is read last, so that it has the terms of all changes.
+    // Reads the history after the changes, so that the history includes the terms of all these changes.
     const versionOf = await readChanges(store, clusterId);
     const history = await readHistory(store, clusterId);
     if (!history.continues(this.history)) this.#writer++;
@@ -83,7 +83,8 @@ export class StoreFollower implements StoreRights {
       await this.#restart(partition, tier);
     }
     await append(partition, tier, store);
-    // A store may list an object later than the change that announced it.
+    // Lists again soon after a change, because an object may appear in the store's listing later than the change that
+    // announced it.
     const dueMs = nowMs + (isSame || before === undefined ? TIER_TIMES.sweepMs : TIER_TIMES.listingMs);
     const { inForce } = tier;
     const lastId = inForce[indexOfOffset(inForce, partition.log.logEndOffset - 1)]?.segment.id;
@@ -103,8 +104,8 @@ export class StoreFollower implements StoreRights {
 }
 
 /**
- * Whether the store does not continue the log: the next records are deleted, or the other cluster has replaced the last
- * records after an unclean election or a restore.
+ * Whether the log must start again because the store no longer continues it. Either the next records are deleted, or
+ * the other cluster has replaced the last records after an unclean election or a restore.
  */
 async function mustRestart(
   partition: Partition,

@@ -1,7 +1,7 @@
 /**
  * Removes the objects of deleted topics from a store. The broker that led a partition removes them at once. If that
- * broker stops or the store fails, the broker with the lowest id finds the leftovers later: folders of topics that were
- * also unknown in the previous search. It searches only where no other cluster stores anything.
+ * broker stops or the store fails, the broker with the lowest id searches for leftovers later. A folder is a leftover
+ * if its topic is unknown in two consecutive searches. The search covers only locations that no other cluster uses.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -15,14 +15,17 @@ import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
 
-/** A folder is removed in the second search that finds it, so the first search runs early. */
+/** The first search runs early, because a folder is removed only when a second search finds it again. */
 const FIRST_SEARCH_MS = 1_000;
 /** The interval of checks whether this node may remove objects. */
 const WAIT_MS = 1_000;
 
 export class Leftovers {
   readonly #parts: TieringParts;
-  /** Removed partitions that were led here, until the metadata show whether they were deleted. */
+  /**
+   * Partitions that this broker led and no longer has. They are listed until the metadata shows whether they were
+   * deleted.
+   */
   #gone: Partition[] = [];
   /** The unknown folders of the last search. */
   #unknown: ReadonlySet<string> = new Set();
@@ -55,7 +58,7 @@ export class Leftovers {
     const { rights, platform } = this.#parts;
     this.#waitTimer?.cancel();
     if (this.#waiting.length === 0 || this.#isStopped) return;
-    // The permission to remove is the same for all folders.
+    // Checks only the first folder, because the permission to remove is the same for all folders.
     if (!rights.mayRemove(this.#waiting[0]!)) {
       this.#waitTimer = platform.timers.after(WAIT_MS, () => this.#removeWaiting());
       return;

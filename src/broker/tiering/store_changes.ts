@@ -74,7 +74,7 @@ export class ChangesWriter {
   }
 }
 
-/** The versions of a partition that all brokers have stored, as one text. */
+/** Returns the versions that all brokers have stored for a partition, combined into one string. */
 export type VersionOf = (topicId: Uuid, index: number) => string;
 
 /** Throws StoreError. */

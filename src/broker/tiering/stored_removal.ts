@@ -62,9 +62,9 @@ export class StoredRemoval {
   }
 
   /**
-   * Records that the stored records are deleted, and resolves with the key of a new marker. If the topic enables remote
-   * storage before all objects are removed, the remaining objects must not be repaired, and the removed ones must not
-   * count as missing.
+   * Writes a marker that declares the stored records deleted, and resolves with its key. The topic may enable remote
+   * storage again before all objects are removed. In that case the remaining objects must not be repaired, and the
+   * removed objects must not count as missing.
    */
   async #markStart(keys: readonly string[]): Promise<string[]> {
     const { store, rights, random } = this.#parts;

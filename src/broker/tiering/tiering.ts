@@ -66,7 +66,10 @@ export class Tiering {
   readonly #tasks = new Map<Partition, Task>();
   /** The leader epochs in which partitions were led here without remote storage. */
   readonly #plain = new WeakMap<Partition, number>();
-  /** Partitions that may have no remote storage; undecided until the configs of the same metadata are known, too. */
+  /**
+   * Partitions that may have no remote storage. The decision waits until the configs from the same metadata are known
+   * too.
+   */
   readonly #maybePlain = new Set<Partition>();
   /** Removals, finished or not, of partitions that are led here. */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
@@ -142,7 +145,7 @@ export class Tiering {
     });
   }
 
-  /** A partition is not here any more: it is deleted, or has moved to other brokers. */
+  /** Called when a partition leaves this broker, because it was deleted or has moved to other brokers. */
   onGone(partition: Partition): void {
     this.#leftovers.onGone(partition);
     const task = this.#tasks.get(partition);
@@ -163,8 +166,8 @@ export class Tiering {
     this.#timer.cancel();
     for (const { tier, timer } of this.#tasks.values()) {
       timer?.cancel();
-      // The partition keeps its tier: without a tier, fetches that wait for the store would get an error that their
-      // records are gone.
+      // Closes the tier but leaves it on the partition. Without a tier, fetches that wait for the store would get an
+      // error saying that their records are gone.
       tier.close();
     }
     this.#context.memory.close();
@@ -271,7 +274,10 @@ export class Tiering {
   }
 }
 
-/** Whether a log is new, or has lost all its records and knows only where it ended at its last checkpoint. */
+/**
+ * Whether a log is empty: either it is new, or it has lost all its records and knows only its end offset at the last
+ * checkpoint.
+ */
 function hasNoRecords({ integrity, logStartOffset, logEndOffset }: Partition["log"]): boolean {
   const missing = integrity.unreadableFrom(logStartOffset);
   return logEndOffset === 0 ||

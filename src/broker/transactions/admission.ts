@@ -1,6 +1,6 @@
 /**
- * Checks with a transaction's coordinator whether a partition may be written to, synchronized with the appends to that
- * partition.
+ * Checks with a transaction's coordinator whether a partition may be written to. The check is synchronized with the
+ * appends to that partition.
  */
 
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
@@ -10,9 +10,9 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 const MAX_ATTEMPTS = 5;
 
 /**
- * Resolves with the transaction state for the append, or with the coordinator's error. A marker that is written in the
- * meantime invalidates the response, which may refer to the previous transaction, so the request is repeated. `start`
- * returns a guard, which stays the same while it is valid, and null once the transaction is open in the partition.
+ * Resolves with the transaction state for the append, or with the coordinator's error. If a marker is written during
+ * the request, the request is repeated, because the response may refer to the previous transaction. `start` returns the
+ * same guard as long as that guard is valid. It returns null once the transaction is open in the partition.
  */
 export async function admission(
   first: VerificationGuard,

@@ -1,6 +1,6 @@
 /**
  * Sends the markers of decided transactions to the leaders of their partitions, until each partition has its marker or
- * is deleted. All markers of one event loop turn for another broker are sent in one request.
+ * is deleted. Markers for the same remote broker are batched into one request per event loop turn.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -28,7 +28,9 @@ export interface MarkerSenderParts extends Pick<BrokerContext, "nodeId" | "metad
 /** The markers of one transaction, and the callback for when all are written. */
 export interface MarkerJob {
   readonly markers: Markers;
-  /** The epoch in which the coordinator leads its partition; null when it no longer leads, which ends the job. */
+  /**
+   * The leader epoch of the coordinator's partition. Null if the coordinator no longer leads it, which ends the job.
+   */
   readonly coordinatorEpoch: () => number | null;
   readonly onWritten: (partitions: readonly TopicPartition[]) => void;
 }
@@ -66,7 +68,7 @@ export class MarkerSender {
     );
     for (const [leader, ofLeader] of byLeader) {
       const share = { job, partitions: ofLeader, attempt };
-      // The topic was deleted, with the transaction's records.
+      // No marker is needed if the topic was deleted, because the transaction's records were deleted with it.
       if (leader === undefined) job.onWritten(ofLeader);
       else if (leader === NO_NODE) this.#retry(share);
       else this.#enqueue(leader, share);
@@ -82,7 +84,8 @@ export class MarkerSender {
     const outgoing = this.#outgoing;
     this.#outgoing = new Map();
     for (const [leader, shares] of outgoing) {
-      // On this broker, a transaction does not wait for the replication of another transaction's partitions.
+      // Local markers use one request per transaction, so that no transaction waits for the replication of another
+      // transaction's partitions.
       const requests = leader === this.#parts.nodeId ? shares.map((share) => [share]) : [shares];
       for (const request of requests) void this.#deliver(leader, request);
     }
@@ -132,7 +135,10 @@ export class MarkerSender {
     if (fenced.length > 0) this.#retry({ ...share, partitions: fenced }, FENCED_BACKOFF_MS);
   }
 
-  /** Only an old coordinator should reach this point; if a current coordinator does, its client has to wait. */
+  /**
+   * Logs a warning. Only an outdated coordinator should reach this point. If a current coordinator does, its client has
+   * to wait.
+   */
   #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
     this.#parts.logger.warn("a partition rejected a transaction marker", {
       transactionalId: job.markers.transactionalId,

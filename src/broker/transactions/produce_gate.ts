@@ -1,7 +1,7 @@
 /**
  * Admits transactional records to a partition only while the transaction is open and its coordinator knows the
- * partition; otherwise nobody would end the transaction there (KIP-890). The first batch of a transaction in a
- * partition is verified with the coordinator; later requests on the same connection wait.
+ * partition. Otherwise nobody would end the transaction in that partition (KIP-890). The first batch of a transaction
+ * in a partition is verified with the coordinator. Meanwhile, later requests on the same connection wait.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -49,8 +49,9 @@ export function topicNameIn(
 }
 
 /**
- * The coordinator's results for partitions where the transaction is not known to be open. Partitions that this broker
- * does not lead get an error: it may lead them by the time of the append, and they were not verified.
+ * Gets the coordinator's results for the partitions where the transaction is not known to be open. Partitions that this
+ * broker does not lead are not verified, and get an error. The error is needed because this broker may become their
+ * leader before the append.
  */
 export function* admitTransaction(
   broker: BrokerContext,
@@ -110,7 +111,7 @@ function questionsOf(
   return questions;
 }
 
-/** The error code for a producer. Old producers would give up on some codes that only require a retry. */
+/** Maps an error code for a producer. Old producers would treat some retriable codes as fatal. */
 function toProducer(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:

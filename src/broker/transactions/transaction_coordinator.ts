@@ -84,7 +84,8 @@ export class TransactionCoordinator {
     const answer = await shard.request(request);
     const { producerIds } = this.#parts;
     if (answer.errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || !producerIds.isEmpty) return answer;
-    // The request needed a producer id, and a shard cannot wait for one in the middle of a step.
+    // Fetches producer ids and retries. The request needed a producer id, and a shard cannot wait for one in the middle
+    // of a step.
     await producerIds.refill();
     return await shard.request(request);
   }

@@ -1,7 +1,7 @@
 /**
- * Checks with the coordinator of a transaction, local or remote, whether a partition may be written to (KIP-890). For
- * clients of the first protocol it only verifies; for clients of the second it adds the partition to the transaction.
- * All verifications of one event loop turn for the same broker are sent in one request.
+ * Checks with the coordinator of a transaction, local or remote, whether a partition may be written to (KIP-890). With
+ * transaction protocol 1, the coordinator only verifies the partition. With protocol 2, it adds the partition to the
+ * transaction. Verifications for the same broker are batched into one request per event loop turn.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -24,7 +24,7 @@ export interface Question {
   readonly producerEpoch: number;
   readonly topic: string;
   readonly partition: number;
-  /** Whether the partition is added to the transaction, or must be in it already. */
+  /** True to add the partition to the transaction; false if it must already be in the transaction. */
   readonly adds: boolean;
 }
 
@@ -92,11 +92,12 @@ export class Verifier {
     const outgoing = this.#outgoing;
     this.#outgoing = new Map();
     for (const [coordinator, bundles] of outgoing) {
-      // The response identifies transactions by id only, so a request contains each id once.
+      // A request may contain each transactional id only once, because the response identifies transactions by id
+      // alone.
       const requests: Map<string, Bundle>[] = [];
       for (const bundle of bundles.values()) {
         const { transactionalId } = bundle.question;
-        // The coordinator on this broker handles each transaction separately, so none waits for the others.
+        // The local coordinator gets one request per transaction, so that no transaction waits for another.
         const request = coordinator === this.#parts.nodeId
           ? undefined
           : requests.find((one) => !one.has(transactionalId));
@@ -142,7 +143,7 @@ function toTransaction({ question, partitions }: Bundle): Transaction {
   const { transactionalId, producerId, producerEpoch, adds } = question;
   return {
     transactionalId,
-    // Coordinators never assign ids beyond the safe integers, so no producer has this one.
+    // Rounding is harmless: coordinators never assign ids beyond the safe integers, so no producer has such an id.
     producerId: Number(producerId),
     producerEpoch,
     verifyOnly: !adds,
@@ -150,7 +151,7 @@ function toTransaction({ question, partitions }: Bundle): Transaction {
   };
 }
 
-/** A request as a handler gets it, with the fields of older versions. */
+/** Builds a request in the decoded form that a handler expects, including the fields of older versions. */
 function toRequest(transactions: Transaction[]): AddPartitionsToTxnRequest {
   return {
     transactions,

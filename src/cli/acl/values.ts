@@ -40,7 +40,8 @@ export async function printRules(
   { acls }: { readonly acls: readonly AclRule[] },
 ): Promise<void> {
   await printResult(context, acls, {
-    // With a colon in it a name could be a principal of another type, too.
+    // Shows the full principal if the name contains a colon, because the name could be mistaken for a principal of
+    // another type.
     USER: ({ user, principal }) => user.includes(":") ? principal : user,
     PERMISSION: (one) => one.permission,
     OPERATION: (one) => one.operation,

@@ -83,7 +83,7 @@ async function confirmPruning(changes: readonly Change[], context: CliContext): 
   await confirm(counts.join(" and "), context);
 }
 
-/** Prints the changes that were made, also when a later one fails. */
+/** Runs the steps, and prints the changes that were made, even if a later step fails. */
 async function runSteps(steps: readonly Step[], context: CliContext): Promise<void> {
   const made: Change[] = [];
   try {

@@ -28,7 +28,7 @@ interface Side {
 export async function runBench(options: BenchOptions, context: CliContext): Promise<number> {
   const interrupts = listenForInterrupts(context);
   try {
-    // Each side has its own connections, because a waiting fetch delays all requests behind it.
+    // The producer and the consumer have separate connections, because a waiting fetch delays all requests behind it.
     const { written, read, failure } = await withCluster(options, context, async (writing) => {
       await writing.topic(options.topic, { allowAutoCreate: true });
       return await withCluster(options, context, async (reading) => {
@@ -85,7 +85,7 @@ async function write(
   return { records, seconds: elapsedMs() / 1000, latencies, failure };
 }
 
-/** A record with its send time; the rest compresses about as well as JSON. */
+/** Creates a record value that contains its send time. The remaining bytes compress about as well as JSON. */
 function stamped(size: number, sentMs: number): Uint8Array {
   const value = new Uint8Array(size);
   for (let at = 8; at < size; at++) value[at] = 97 + (at * 7919 >> 3) % 26;
@@ -94,8 +94,8 @@ function stamped(size: number, sentMs: number): Uint8Array {
 }
 
 /**
- * Reads new records from now on. The result waits for the last records, with a timeout, and reports the records
- * received.
+ * Starts reading new records. Returns a function that waits for the last records, with a timeout, and reports the
+ * records received.
  */
 async function startReading(
   cluster: Cluster,
@@ -115,7 +115,7 @@ async function startReading(
       fetched.forEach(({ value }) => {
         if (value === null || value.length !== size) return true;
         const sentMs = new DataView(value.buffer, value.byteOffset, 8).getFloat64(0);
-        // Records of another run have another clock.
+        // Skips records of another run, whose send times come from another clock.
         if (!(sentMs >= startMs && sentMs <= nowMs)) return true;
         records++;
         lastMs = nowMs;

@@ -13,7 +13,7 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
   ]);
   const load = async (context: CliContext) => {
     const loaded = await loadSettings(options, context);
-    // Only the flag is refused: log.dirs may be set for all nodes, and an ephemeral one does not use it.
+    // Rejects only the flag, not the config. log.dirs may be set for all nodes, and an ephemeral node ignores it.
     if (options.dataDir !== undefined && loaded.config.get("ephemeral")) {
       throw new UsageError(
         "--ephemeral and --data-dir cannot be used together, because ephemeral data is deleted on exit",

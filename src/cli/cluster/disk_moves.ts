@@ -16,7 +16,10 @@ import { exitCodeForOutcomes } from "../refused.ts";
 import type { MoveOptions } from "../shared/moves/move_partitions.ts";
 import { waitForEnd } from "../shared/moves/waiting.ts";
 
-/** Starts moves; waits for their end with a throttle or on request. Resolves with the exit code. */
+/**
+ * Starts the moves. Waits for them to finish if a throttle is set or the user asks to wait. Resolves with the exit
+ * code.
+ */
 export async function moveBetweenDisks(
   cluster: Cluster,
   wanted: readonly DirectoryWanted[],
@@ -27,7 +30,7 @@ export async function moveBetweenDisks(
   const brokers = wanted.map(({ brokerId }) => brokerId);
   if (options.throttle !== undefined) await throttleDirectories(cluster, brokers, options.throttle);
   const outcomes = (await moveToDirectories(cluster, wanted))
-    // A replica that is not there yet will be created in the directory.
+    // REPLICA_NOT_AVAILABLE is not a failure: a replica that is not on the broker yet will be created in the directory.
     .filter(({ errorCode }) => errorCode !== ErrorCode.REPLICA_NOT_AVAILABLE)
     .map((one) => ({ ...one, errorMessage: reasonOf(one.errorCode) }));
   const code = await exitCodeForOutcomes((name) => `move ${name}`, outcomes, context);
@@ -55,7 +58,8 @@ function waitForDisks(
       const dirs = await describeLogDirs(cluster);
       const open = dirs.flatMap((one) => one.futures)
         .filter((one) => isWanted.has(`${one.brokerId} ${keyOf(one)}`));
-      // A broker that is being restarted goes on with its moves.
+      // The moves of a broker that does not respond count as unfinished, because a broker continues its moves after a
+      // restart.
       const silent = wanted.filter(({ brokerId }) => !dirs.some((one) => one.brokerId === brokerId));
       const bytes = sum(open.map((one) => one.sizeBytes));
       return { count: open.length + silent.length, progress: `${humanBytes(bytes)} copied` };

@@ -89,7 +89,7 @@ async function show(quorum: QuorumDescription, context: CliContext): Promise<voi
     await print(context, `${style.bold(`controller ${leaderId} leads`)}  ${style.dim(facts)}\n\n`);
   }
   const nowMs = context.platform.clock.wallMs();
-  // The leader fetches from nobody.
+  // The leader has no last fetch time, because it does not fetch.
   const fetched = (ms: number, id: number) => isTerminal ? id === leaderId ? "" : ago(ms, nowMs) : ms;
   await printTable(
     context,

@@ -84,7 +84,7 @@ export const reassignCommand = defineCommand({
       const moves = await plan(cluster, complete);
       await printMoves(moves, context);
       if (options.execute) {
-        // Do this first, so that new replicas are created in the requested directory.
+        // Requests the directory moves first, so that new replicas are created in the requested directory.
         const code = await moveBetweenDisks(cluster, directories, options, context);
         return Math.max(code, await movePartitions(cluster, moves, options, context));
       }

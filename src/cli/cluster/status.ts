@@ -48,7 +48,7 @@ export const statusCommand = defineCommand({
   },
 });
 
-/** Wipes the screen and puts the cursor into its corner. */
+/** Clears the screen and moves the cursor to the top left corner. */
 const CLEAR = "\x1b[H\x1b[2J";
 
 async function showOnce(

@@ -1,4 +1,4 @@
-/** All words of the program, for the scripts that complete them. */
+/** All commands and options of the program, for the completion scripts. */
 
 import { topicTable } from "../../config/table.ts";
 import type { Group, Leaf } from "../command_tree.ts";
@@ -47,7 +47,7 @@ export interface WordGroup {
   readonly commands: readonly (WordLeaf | WordGroup)[];
 }
 
-/** The program, with the commands right below it. */
+/** The program with its top-level commands. */
 export type WordTree = WordGroup;
 
 /** A leaf and the words that lead to it, without the program's name. */
@@ -83,7 +83,7 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const options = docs.sections.flatMap((section) => section.options).map(optionWords);
   const [argument, ...others] = docs.arguments;
   const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices);
-  // The name of a new resource cannot be completed, and only the first argument can be such a name.
+  // The name of a new resource cannot be completed. Only the first argument can be a new name.
   const isOther = values?.kind === "names" && (name === "create" || others.length > 0);
   return {
     name,

@@ -63,7 +63,7 @@ function leafCase({ path, leaf }: LeafPath): string {
   const pattern = path.length === 1 ? `"${path[0]} "*` : `"${path.join(" ")}"`;
   const specs = leaf.options.map(optionSpec);
   if (leaf.argument !== null) specs.push(quoted(`*:${leaf.argument.kind}:${action(leaf.argument)}`));
-  // _arguments treats the first word as the command.
+  // Shifts the words, because `_arguments` treats the first word as the command.
   return `    ${pattern})
       shift ${path.length} words
       ((CURRENT -= ${path.length}))

@@ -19,7 +19,7 @@ export const resourceFlags = {
   })),
 };
 
-/** The resource that was named. Throws {@link UsageError} unless it is exactly one. */
+/** Returns the resource that the flags name. Throws {@link UsageError} unless they name exactly one. */
 export function chosenResource(
   { topic, broker, allBrokers, group }: ValuesOf<typeof resourceFlags>,
 ): ConfigResource {

@@ -37,12 +37,12 @@ export async function runGroupConsume(
   if (options.until !== undefined) {
     throw new UsageError("--until and --group cannot be used together; use --exit or --count to stop");
   }
-  // Throws for a wrong format before anything is connected.
+  // Creates the printer first, so that an invalid format throws before any connection is opened.
   const print = recordPrinter(options);
   const interrupts = listenForInterrupts(context);
   try {
     return await withCluster(options, context, async (cluster) => {
-      // A missing topic is an error here, although a group could wait for it.
+      // With --exit, a missing topic is an error, although a group could wait for it.
       const mayCome = { mayCome: !options.exit };
       const topics = [...new Set(await matchingTopics(cluster, options.topics, mayCome))];
       for (const topic of topics) await interrupts.orAsked(cluster.topic(topic));
@@ -62,10 +62,10 @@ class GroupReader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
-  /** The end offsets for --exit, for the partitions of this member that have not reached them yet. */
+  /** For --exit: the end offsets of this member's partitions. A partition is listed until it reaches its end. */
   readonly #ends = new Map<string, number>();
   #topics: readonly string[];
-  /** Whether the group has assigned its partitions; this member may have none. */
+  /** Whether this member has received an assignment from the group. The assignment may be empty. */
   #hasJoined = false;
 
   constructor(
@@ -93,7 +93,7 @@ class GroupReader {
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
-          // Possibly no record will ever arrive to end the wait.
+          // Closes the consumer here, because no further record may arrive to end its wait.
           if (this.#endAt(place, to) && this.#isDone) void this.#consumer.close();
         },
       },
@@ -117,7 +117,8 @@ class GroupReader {
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.orAsked(this.#take(fetched));
-        // Decoding may take long. The records printed so far count, and no more are printed.
+        // Decoding may take long, so an interrupt closes the output. Only the records printed so far count as
+        // processed.
         if (upTo === undefined) this.#output.close();
         await this.#output.flush();
         this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);
@@ -161,17 +162,18 @@ class GroupReader {
     if (places.length > 0) this.#tell("reads", partitions);
     if (!this.#options.exit) return;
     if (places.length > 0) await this.#findEnds(places);
-    // Other members may have all partitions. Only with this assignor may they still have to give some up.
+    // The assignment may be empty because other members own all partitions. Only with cooperative-sticky may they still
+    // have to give up some.
     else if (!this.#hasJoined && this.#options.assignor === "cooperative-sticky") return;
     else if (!this.#hasJoined) {
       await sayLine(this.#context, "all partitions are assigned to other members of the group");
     }
     this.#hasJoined = true;
-    // Possibly no record will ever arrive to end the wait.
+    // Closes the consumer here, because no further record may arrive to end its wait.
     if (this.#isDone) void this.#consumer.close();
   }
 
-  /** Records the end offsets of new partitions, unless the partitions have already reached them. */
+  /** Records the end offset of each new partition, unless its position is already at the end. */
   async #findEnds(places: readonly TopicPartition[]): Promise<void> {
     const isolation = isolationOf(this.#options);
     const [ends, bounds] = await Promise.all([

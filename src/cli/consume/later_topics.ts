@@ -7,7 +7,10 @@ import type { Timer } from "../../platform/platform.ts";
 /** How often metadata is refreshed, in milliseconds. */
 const REFRESH_INTERVAL_MS = 3_000;
 
-/** Calls `look` periodically until the returned function is called. A failed call may succeed the next time. */
+/**
+ * Calls `look` periodically until the returned function is called. A failure does not stop this, because the next call
+ * may succeed.
+ */
 export function lookAgain(cluster: Cluster, look: () => Promise<void>): () => void {
   const { timers, logger } = cluster.options;
   let timer: Timer;

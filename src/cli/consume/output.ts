@@ -103,7 +103,7 @@ export class RecordOutput {
     return this.#left <= 0;
   }
 
-  /** Prints records up to the first that is not wanted; resolves with the offset up to which they were printed. */
+  /** Prints records until `isWanted` rejects one. Resolves with the offset up to which records were printed. */
   async take(fetched: FetchedRecords, isWanted: (record: ReadableRecord) => boolean): Promise<number> {
     let upTo = fetched.nextOffset;
     this.printedUpTo = fetched.fromOffset;
@@ -156,7 +156,7 @@ export class RecordOutput {
 
   async flush(): Promise<void> {
     if (this.#waiting.position === 0) return;
-    // An interrupted `take` may print while this is written.
+    // Swaps the buffers, because an interrupted `take` may still print while the full buffer is being written.
     const full = this.#waiting;
     this.#waiting = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
     this.#spare = null;

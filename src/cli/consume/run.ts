@@ -22,7 +22,7 @@ import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, endOfWaiting, hasEnds, isolationOf } from "./start.ts";
 
 export async function runConsume(options: ConsumeOptions, context: CliContext): Promise<number> {
-  // Throws for a wrong format before anything is connected.
+  // Creates the printer first, so that an invalid format throws before any connection is opened.
   const print = recordPrinter(options);
   const interrupts = listenForInterrupts(context);
   try {
@@ -58,7 +58,8 @@ async function whereToBegin(
   return points.map((one, index) => ({
     ...one,
     offset: Math.min(Math.max(one.offset, one.startOffset), one.endOffset),
-    // Without --exit, records before the --until position may still arrive.
+    // Without --exit, the end is not limited to the current log end, because records before the --until position may
+    // still arrive.
     endOffset: options.exit ? Math.min(stops[index]!, one.endOffset) : stops[index]!,
   }));
 }
@@ -91,7 +92,7 @@ class Reader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
-  /** The end offsets of the partitions that have not reached them yet. */
+  /** The end offset of each partition that has not reached its end yet. */
   readonly #ends = new Map<string, number>();
   /** The partitions that were found so far. */
   readonly #found = new Map<string, TopicPartition>();
@@ -110,7 +111,7 @@ class Reader {
       isolation: isolationOf(options),
       mayVanish: (topic) => {
         if (hasEnds(options) || options.topics.includes(topic)) return false;
-        // A later partition with this name would count as new.
+        // Forgets the topic's partitions, so that a later partition with the same name counts as new.
         for (const [key, place] of this.#found) {
           if (place.topic === topic && this.#found.delete(key)) this.#fetcher.remove(place);
         }
@@ -119,7 +120,7 @@ class Reader {
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
         this.#endAt(place, to);
-        // Possibly no record will ever arrive to end the wait.
+        // Closes the consumer here, because no further record may arrive to end its wait.
         if (this.#isDone) this.#fetcher.close();
       },
     });

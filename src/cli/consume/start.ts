@@ -15,7 +15,10 @@ export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Lo
   return !exit && until?.at === "time" && until.timestampMs > nowMs ? until.timestampMs : Infinity;
 }
 
-/** The default start: a command that ends by itself reads existing records; one that continues waits for new ones. */
+/**
+ * The default start position. A command that ends by itself reads the existing records. A command that keeps running
+ * waits for new records.
+ */
 export function defaultPosition(options: ConsumeOptions): Position {
   return { at: hasEnds(options) || options.count !== undefined ? "start" : "end" };
 }

@@ -46,11 +46,13 @@ export const listCommand = defineCommand({
   },
 });
 
-/** The connection flags in a form that works from any directory, with the password if there is one. */
+/**
+ * The settings to save for the connection flags, including the password if there is one. They work from any directory.
+ */
 async function keptSettings(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
   const { clientSettings } = await import("../shared/connection/access.ts");
   const settings = clientSettings(options, context);
-  // Throws for values that no command could use.
+  // Validates the settings: the constructor throws for invalid values.
   new ClientConfig(settings);
   for (const name of ["ssl.keystore.location", "ssl.truststore.location"]) {
     const path = settings.get(name);

@@ -1,4 +1,4 @@
-/** The clusters of `sluice dashboard`, and the access to each: with the command's login, or with a user's login. */
+/** The clusters of `sluice dashboard`. Each is accessed either with the command's login or with a user's login. */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { AccessFor } from "../../http/remote/logins.ts";
@@ -35,14 +35,14 @@ export async function clustersOf(
     first === undefined ? options : { ...options, clientConfig: contextFile(first, context) },
   );
   if (first === undefined) {
-    // The addresses are the same for any login.
+    // A dummy login is enough here, because the addresses are the same for every login.
     const { options: { bootstrap } } = typeof access === "function" ? await access("nobody", "none") : access;
     return [{ name: formatAddress(bootstrap[0]!).replaceAll(/[^\w.:-]/g, ""), access }];
   }
   const clusters = [{ name: first, access }];
   for (const name of names.filter((name) => name !== first)) {
     try {
-      // The flags for one cluster must not send its password to the others.
+      // Clears the login flags. They are meant for one cluster, and its password must not be sent to the others.
       const own = {
         user: undefined,
         passwordFile: undefined,
@@ -66,7 +66,7 @@ export async function clustersOf(
 async function accessOf(options: DashboardOptions, context: CliContext): Promise<RemoteAccess> {
   const { client } = await clientOf(options, context);
   let opening: Promise<RegistryClient> | null = null;
-  // After a failure the next request tries again: the cluster may have been down.
+  // A failure is not cached, because the cluster may have been down. The next request tries again.
   const registry = () =>
     opening ??= openRegistry(options, context).catch((error) => {
       opening = null;
@@ -89,7 +89,7 @@ async function accessOf(options: DashboardOptions, context: CliContext): Promise
   };
 }
 
-/** Converts the errors of the commands' registry client to those of the server. */
+/** Converts the errors of the CLI's registry client to the server's error types. */
 function asProblem(error: unknown): never {
   if (error instanceof RegistryRefusal) throw new RegistryError(error.code, error.message);
   if (!(error instanceof CommandError)) throw error;
@@ -103,7 +103,9 @@ function asProblem(error: unknown): never {
   throw new Problem(404, `no schema registry is known; "sluice dashboard --registry URL" names one`);
 }
 
-/** Throws {@link UsageError} unless the cluster checks the password of each user: nobody may act with another login. */
+/**
+ * Throws {@link UsageError} unless the cluster checks each user's password. No user may act with someone else's login.
+ */
 async function accessForUsers(options: DashboardOptions, context: CliContext): Promise<AccessFor> {
   const settings = clientSettings(options, context);
   const protocol = settings.get("security.protocol")?.toUpperCase() ?? "SASL_";
@@ -127,7 +129,7 @@ async function accessForUsers(options: DashboardOptions, context: CliContext): P
     ];
     return accessOf({ ...options, user: undefined, set }, context);
   };
-  // Invalid TLS settings fail at the start, not at the first login.
+  // Tries a dummy login, so that invalid TLS settings fail at startup and not at the first login.
   await accessFor("nobody", "none");
   return accessFor;
 }

@@ -1,7 +1,7 @@
 /**
- * A node of a demo cluster, in its own process: a broker as `sluice broker` runs it, on a network that its keeper can
- * disconnect. The keeper sends one word per line on standard input. When that input ends, the keeper has exited, and
- * the node exits too.
+ * A node of a demo cluster, in its own process. It runs a broker as `sluice broker` does, but on a network that its
+ * keeper (the parent process) can disconnect. The keeper sends one word per line on standard input. When that input
+ * ends, the keeper has exited, and the node exits too.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -125,7 +125,7 @@ export class Front {
     }
   }
 
-  /** Registers an open request at a node until it is released or aborted. */
+  /** Tracks an open request to a node until the request is released or aborted. */
   #enter(node: KeptNode): UnderWay {
     const underWay = this.#underWay.get(node) ?? new Set();
     this.#underWay.set(node, underWay);
@@ -149,8 +149,8 @@ interface UnderWay {
 }
 
 /**
- * Forwards a response body. Event streams may end at any time, because a node is killed or disconnected, and pages
- * reconnect. Any other interruption is an error. The abort signal of a request may not reach its body, so the signal is
+ * Forwards a response body. An event stream may end at any time, when a node is killed or disconnected; the page then
+ * reconnects. Any other interruption is an error. The request's abort signal may not reach the body, so the signal is
  * applied to the body directly.
  */
 function passedOn(

@@ -13,7 +13,7 @@ import { type PlannedNode, SETTINGS_VARIABLE } from "./node_settings.ts";
 /** How long a node may take to start, and to stop, in milliseconds. */
 const START_MS = 30_000;
 const STOP_MS = 20_000;
-/** How many of its last log lines are kept, to explain its exit. */
+/** The number of recent log lines that are kept to explain why the node exited. */
 const KEPT_LINES = 20;
 
 export interface KeptNodeParts {
@@ -68,7 +68,7 @@ export class KeptNode {
           stdout: (line) => readyIn(line) === null ? undefined : ready.resolve("ready"),
           stderr: (line) => this.#keep(line),
         }),
-      // The user decides when a node comes back.
+      // Never restarts automatically: the user decides when a node comes back.
       onEnded: () => "never",
       onKill: () => this.#keep(`killing node ${this.id}: it did not stop within ${STOP_MS / 1_000} s`),
     });

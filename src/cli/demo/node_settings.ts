@@ -28,7 +28,10 @@ export interface PlannedNode {
   readonly http: Address;
 }
 
-/** Configs that detect failures in seconds, so that the effects are visible, and replicate all data to all brokers. */
+/**
+ * Configs for the demo cluster. It detects failures within seconds, so that their effects are visible, and replicates
+ * all data to all brokers.
+ */
 function clusterConfigs(brokers: number): Record<string, string> {
   const replicas = String(Math.min(brokers, 3));
   return {
@@ -51,7 +54,7 @@ function clusterConfigs(brokers: number): Record<string, string> {
   };
 }
 
-/** Finds `count` free ports. Another program may take one first; the node then reports that. */
+/** Finds `count` free ports. Another program may take one before the node does; the node then reports an error. */
 function freePorts(network: Network, count: number): number[] {
   const listeners = Array.from({ length: count }, () => network.listen({ host: HOST, port: 0 }));
   const ports = listeners.map(({ address }) => address.port);

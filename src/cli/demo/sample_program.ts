@@ -29,7 +29,10 @@ const REVENUE_SCHEMA = {
   fields: [{ name: "orders", type: "long" }, { name: "cents", type: "long" }],
 };
 
-/** Every user of the machine can write to the demo's topics, and a deployed program would run as the demo's user. */
+/**
+ * Allows only the sample program. Every user of the machine can write to the demo's topics, and a deployed program
+ * would run as the demo's user.
+ */
 export function checkIsSample({ name, text, flags }: Program): void {
   if (name === REVENUE && text === PROGRAM && JSON.stringify(flags) === JSON.stringify(FLAGS)) return;
   throw new Error('the demo runs only its own program; use "sluice stream run" for others');

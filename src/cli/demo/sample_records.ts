@@ -1,4 +1,4 @@
-/** The records of the sample traffic: orders of a shop, their payments, and what sensors measure. */
+/** The records of the sample traffic: orders of a shop, their payments, and sensor readings. */
 
 import type { Random } from "../../platform/platform.ts";
 

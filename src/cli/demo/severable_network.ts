@@ -83,11 +83,12 @@ export class SeverableNetwork implements Network {
       secured: inner.secured,
       async read(target) {
         const length = await inner.read(target);
-        // Bytes that arrived in the meantime count as not delivered yet.
+        // Waits while the network is disconnected. Bytes that arrived in the meantime count as not delivered yet.
         if (isCut()) await passes();
         return length;
       },
-      // Starts the write immediately if possible, so that a caller that closes the connection next has already written.
+      // Starts the write immediately if possible. So the data is already written if the caller closes the connection
+      // right afterwards.
       async write(bytes) {
         if (isCut()) await passes();
         await inner.write(bytes);

@@ -23,7 +23,7 @@ interface SampleGroup {
   readonly groupId: string;
   readonly topics: readonly SampleTopic[];
   readonly members: number;
-  /** How many seconds of each minute the group does not read, so that lag builds up and shrinks again. */
+  /** The group pauses for this many seconds each minute, so that lag builds up and shrinks again. */
   readonly restSeconds: number;
 }
 

@@ -1,4 +1,4 @@
-/** The checks, one function for each kind of problem. Without a response a check never reports success. */
+/** The checks, one function for each kind of problem. A check that gets no response never reports success. */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
 import { damagedReplicas } from "../../client/admin/losses.ts";
@@ -16,11 +16,11 @@ import { messageOf } from "../../core/errors.ts";
 
 /** Below this share of free space a disk is called full. */
 const FREE_SHARE = 0.1;
-/** How long a voter may be silent: it fetches at least twice a second. */
+/** How long a voter may go without a fetch. A healthy voter fetches at least twice a second. */
 const SILENT_VOTER_MS = 5_000;
 /** How many records a voter may lack. */
 const MAX_LAG = 1_000;
-/** A node with a few hundred partitions and as many clients has more files open than this. */
+/** The minimum open-file limit. A node with a few hundred partitions and as many clients already needs more. */
 const MIN_OPEN_FILES = 4_096;
 const MAX_NAMED_STRAYS = 10;
 const MAX_NAMED_PARTITIONS = 20;
@@ -164,7 +164,10 @@ function stateOfDisk(
   };
 }
 
-/** A broker never deletes the logs that it has set aside, so they take room until somebody decides. */
+/**
+ * Reports stray logs. A broker never deletes the logs that it has set aside, so they use disk space until an operator
+ * acts.
+ */
 function strays(dirs: readonly LogDirDescription[]): Finding[] {
   return dirs.flatMap(({ brokerId, path, strays = [] }): Finding[] => {
     if (strays.length === 0) return [];

@@ -41,8 +41,8 @@ async function printFindings(findings: readonly Finding[], context: CliContext):
 }
 
 /**
- * Information for support. Brokers return no secrets, and configs that they mark as sensitive have no value here
- * either.
+ * Collects information for support. Brokers return no secrets, and the values of configs that they mark as sensitive
+ * are omitted.
  */
 async function bundleOf(cluster: Cluster, overview: ClusterOverview, findings: readonly Finding[]) {
   const known = (configs: readonly ConfigEntry[]) =>

@@ -48,7 +48,7 @@ export function commandHelp(name: string, command: Command, { width, style }: Pa
 
 type Entry = Pick<Group, "name" | "brief">;
 
-/** The page of a word that only has commands below it. */
+/** The help page of a group of subcommands. */
 export function groupHelp(name: string, group: Group, { style }: PageOptions): string {
   const pages = group.pages ?? [];
   const width = Math.max(...[...group.commands, ...pages].map((one) => one.name.length));

@@ -65,7 +65,7 @@ function itemLines(item: readonly Block[], mark: string, { width, style }: PageO
   return lines.map((line, at) => at === 0 ? mark + line : indented(line, " ".repeat(mark.length)));
 }
 
-/** The words of a text, with its code in bold, or in backquotes where nothing can be bold. */
+/** Splits a text into words. Code is shown in bold, or in backquotes if the output has no styles. */
 function wordsOf(text: Text, style: Style): Word[] {
   const hasStyles = style.bold("x") !== "x";
   const words: Word[] = [];

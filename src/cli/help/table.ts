@@ -16,7 +16,7 @@ const INDENT = "    ";
 /** A narrower column breaks texts into too many lines. */
 const MIN_WIDTH = 20;
 
-/** Columns side by side, or a paragraph for each row where the terminal is too narrow for that. */
+/** Lays out a table in columns. If the terminal is too narrow, each row becomes a paragraph instead. */
 export function tableLines({ heads, rows }: WordTable, options: PageOptions): string[] {
   const columns = heads.map((head, column) => [head, ...rows.map((row) => row[column] ?? [])]);
   const natural = columns.map((cells) => Math.max(...cells.map(widthOf)));
@@ -38,7 +38,7 @@ export function tableLines({ heads, rows }: WordTable, options: PageOptions): st
   ]);
 }
 
-/** Shrinks the widest columns until the table fits; null when all columns are at their minimum width. */
+/** Shrinks the widest columns until the table fits. Returns null if it does not fit even at the minimum widths. */
 function fittingWidths(
   natural: readonly number[],
   least: readonly number[],

@@ -15,7 +15,7 @@ export function widthOf(words: readonly Word[]): number {
   return words.reduce((sum, { plain }) => sum + plain.length + 1, -1);
 }
 
-/** Lines of whole words; a word that is wider than `width` has a line of its own. */
+/** Wraps words into lines without splitting them. A word that is wider than `width` gets its own line. */
 export function wrapped(words: readonly Word[], width: number): Word[][] {
   const lines: Word[][] = [[]];
   let used = -1;

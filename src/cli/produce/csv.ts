@@ -41,7 +41,7 @@ export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: numb
   return generatedLines("row", recordsOf(rowsOf(source, options, maxBytes), options));
 }
 
-/** An error that makes the rest of the input unreadable becomes its last line. */
+/** If an error makes the rest of the input unreadable, the error is yielded as the last line. */
 async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
   let names: readonly string[] | null = null;
   const lines: Line[] = [];
@@ -80,7 +80,7 @@ async function* rowsOf(
       max_record_size: maxBytes,
       raw: true,
       on_record: (row: unknown) => void rows.push(row as Row),
-      // The callbacks of `write` and `end` get the errors.
+      // Error events are ignored, because the callbacks of `write` and `end` get the same errors.
     }).on("error", () => {});
     const error = await new Promise((resolve) => parser!.write(text, resolve));
     yield rows.splice(0);
@@ -131,7 +131,7 @@ function delimiterOf(text: string): string {
 
 function headerOf(cells: readonly string[], { keyColumn, jsonColumns }: CsvOptions): string[] {
   const names = cells.map((cell) => cell.trim());
-  // Spreadsheets write empty columns at the end.
+  // Drops trailing empty columns, which spreadsheets write.
   while (names.at(-1) === "") names.pop();
   const seen = new Set<string>();
   for (const [index, name] of names.entries()) {

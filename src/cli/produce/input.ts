@@ -17,7 +17,10 @@ import {
 import type { ProduceOptions } from "./command.ts";
 import { templateLines } from "./template.ts";
 
-/** The lines that flags give, so that no input is read; null without such flags. Throws {@link UsageError}. */
+/**
+ * Returns the lines that flags provide, in which case no input is read. Returns null without such flags. Throws
+ * {@link UsageError}.
+ */
 export function givenLines(
   { values, template, count = 1, rate }: ProduceOptions,
   { platform }: CliContext,
@@ -52,7 +55,10 @@ const RETURN = 13;
 // deno-lint-ignore no-control-regex -- they tell binary data from text
 const BINARY = /[\x00-\x08\x0e-\x1f]/;
 
-/** Rejects text whose lines end with CR alone: it may be many records, or a single record such as an HL7 message. */
+/**
+ * Rejects text whose lines end with CR alone, because it is ambiguous: it may be many records, or a single record such
+ * as an HL7 message.
+ */
 function textLines(source: ByteSource, maxBytes: number): Lines {
   let [hasNewline, hasReturn] = [false, false];
   const reader = new LineReader({

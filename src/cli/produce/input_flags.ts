@@ -1,4 +1,4 @@
-/** The flags of `sluice produce` for other input than lines, and the combinations that they allow. */
+/** The flags of `sluice produce` for input formats other than lines, and their valid combinations. */
 
 import { UsageError } from "../../core/errors.ts";
 import { parseEscapes } from "../shared/values/escapes.ts";

@@ -65,7 +65,8 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
   return (line) => {
     const at = indexOfBytes(line, separator);
     if (at < 0) {
-      // An empty line has no key, so it is not a record. Editors and people leave empty lines at the end.
+      // Skips an empty line: it has no key, so it is not a record. Editors and people often leave empty lines at the
+      // end.
       if (isBlank(line)) return null;
       throw new UsageError(`missing separator ${JSON.stringify(format.keySeparator)} between key and value`);
     }

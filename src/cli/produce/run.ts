@@ -28,15 +28,15 @@ const BATCH_BYTES = 131_072;
 /** The longest line when the topic's limit is unknown. */
 const MAX_RECORD_BYTES = 1_048_576;
 /**
- * How many times longer than its record a JSON line may be: the line uses `\u0001` for a byte, or base64, and names the
- * fields of a value that has a schema.
+ * The maximum ratio between the size of a JSON line and the size of its record. The line is longer because it uses
+ * `\u0001` for a byte, or base64, and contains the field names of a value that has a schema.
  */
 const JSON_GROWTH = 16;
 /** How long a stopped command waits for the records that it has sent, in milliseconds. */
 const GRACE_MS = 3_000;
 const LINGER_MS = 5;
 /**
- * After a batch is rejected this many times, the user sees the reason for the delay. A new leader is found in fewer
+ * The reason for a delay is printed after a batch has been rejected this many times. A normal leader change takes fewer
  * attempts.
  */
 const TOLD_AFTER_ATTEMPTS = 5;
@@ -137,7 +137,7 @@ interface Sending {
 async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<boolean> {
   const { cluster, options, context } = sending;
   const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
-  // Most users have no schemas, and then the schema code is not loaded either.
+  // The schema code is loaded only when needed, because most users have no schemas.
   const writer = schemas.key || schemas.value
     ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
     : null;
@@ -221,7 +221,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
   }
 }
 
-/** The largest record that a topic accepts, if the cluster returns it. */
+/** The maximum record size of a topic, if the cluster reports it. */
 async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
   const config = "max.message.bytes";
   const values = await topicConfigValues(cluster, [topic], config).catch(() => new Map<string, string>());
@@ -300,7 +300,7 @@ async function feed(
       if (taken !== undefined) await interrupts.orAsked(taken);
       if (number % LINES_PER_TURN === 0) await timers.yield();
     }
-    // Drafts have views of the lines, which the next read overwrites.
+    // Sends the drafts now. They hold views of the lines, and the next read overwrites those.
     if (drafts.size > 0) await sendDrafts();
   }
 }

@@ -29,7 +29,7 @@ export class RecordWriter {
     this.#schemas = openSchemasLater(cluster, options, context);
   }
 
-  /** Finds the schemas, and registers those of files. */
+  /** Looks up the schemas, and registers the schemas that come from files. */
   async open(): Promise<void> {
     const { schema, message, keySchema, keyMessage } = this.#options;
     if (keySchema !== undefined) await this.#open("key", keySchema, keyMessage);
@@ -49,7 +49,10 @@ export class RecordWriter {
     if (contextOf(name) !== DEFAULT_CONTEXT) await this.#warnOfOtherSchema(name, writer, part);
   }
 
-  /** A record has the id of its schema but not the context, so readers may find another schema. */
+  /**
+   * Warns if readers may find another schema. This can happen because a record contains its schema's id but not the
+   * context.
+   */
   async #warnOfOtherSchema(subject: string, { id, schema }: Writer, part: RecordPart): Promise<void> {
     const { topic } = this.#options;
     const read = id === null ? null : await this.#schemas.find(id, { topic, part });
@@ -61,7 +64,7 @@ export class RecordWriter {
     );
   }
 
-  /** The schema of a file; a schema that the subject already has keeps its id. */
+  /** Registers the schema in a file. If the subject already has this schema, it keeps its id. */
   async #registered(file: string, part: RecordPart): Promise<Writer> {
     const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);
     if (this.#options.unregistered) return { id: null, schema };

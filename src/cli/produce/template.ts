@@ -7,12 +7,15 @@ import type { Platform } from "../../platform/platform.ts";
 import { generatedLines, type Lines } from "../shared/records/lines.ts";
 
 type Services = Pick<Platform, "clock" | "random">;
-/** Returns one part of the line with the given number. */
+/** Returns one part of a generated line, given the line's number. */
 type Part = (number: number) => string | number;
 
 const BATCH_LINES = 1_000;
 
-/** `isSlow`: each line is made when it is sent, so that its time is right. Throws {@link UsageError}. */
+/**
+ * Generates lines from a template. With `isSlow`, each line is generated just before it is sent, so that its time is
+ * current. Throws {@link UsageError}.
+ */
 export function templateLines(
   template: string,
   { count, isSlow }: { readonly count: number; readonly isSlow: boolean },

@@ -17,7 +17,7 @@ export async function beginTransaction(cluster: Cluster, random: Random): Promis
 /** Commits the transaction when all its records are stored, and aborts it otherwise. */
 export async function endTransaction(transaction: Transaction, isWhole: boolean): Promise<void> {
   if (isWhole) return await transaction.commit();
-  // The coordinator aborts it after the timeout anyway, or has already done so.
+  // A failed abort is ignored: the coordinator aborts the transaction after the timeout, or has already done so.
   await transaction.abort().catch(() => {});
 }
 

@@ -20,7 +20,7 @@ export const entityFlags = {
 
 type EntityOptions = ValuesOf<typeof entityFlags>;
 
-/** The entity as operations take it. */
+/** Converts the options to the entity format that operations expect. */
 export function entityOf({ subject, clientId, ip }: EntityOptions) {
   return { user: subject, clientId, ip };
 }

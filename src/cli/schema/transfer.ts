@@ -27,7 +27,7 @@ export const exportCommand = defineCommand({
   async run(options, context) {
     const registry = await openRegistry(options, context);
     const found = await schemasOf(registry, options.prefix ?? "", { newestOnly: false });
-    // References are registered before the schemas that use them.
+    // Sorts by id, so that referenced schemas are registered before the schemas that use them.
     found.sort((a, b) => a.id - b.id);
     await print(context, found.map((one) => `${printExact(one)}\n`).join(""));
   },
@@ -58,7 +58,7 @@ export const importCommand = defineCommand({
         await registry.ask("POST", versionsPath(subject), schema);
       }
     } catch (error) {
-      // The first error says why the import ended.
+      // Ignores an error here, because the original error explains why the import ended.
       await restoreModes(registry, modes).catch(() => {});
       throw error;
     }
@@ -67,7 +67,10 @@ export const importCommand = defineCommand({
   },
 });
 
-/** Exports of several subjects may be concatenated in any order, but a schema needs the schemas that it references. */
+/**
+ * Puts each schema after the schemas that it references. The input may have any order, because exports of several
+ * subjects may be concatenated.
+ */
 function referencesFirst(entries: readonly SchemaEntry[]): Iterable<SchemaEntry> {
   const nameOf = (subject: string, version: number) => `${version} ${subjectText(parseSubject(subject))}`;
   const byName = new Map(entries.map((one) => [nameOf(one.subject, one.version), one]));
@@ -86,7 +89,10 @@ function referencesFirst(entries: readonly SchemaEntry[]): Iterable<SchemaEntry>
   return ordered;
 }
 
-/** A subject may have versions if all of them are among `entries`, as after an import that was interrupted. */
+/**
+ * The subject may already have versions, but only if all of them are in `entries`. This is the case after an
+ * interrupted import.
+ */
 async function allowImport(
   registry: RegistryClient,
   subject: string,

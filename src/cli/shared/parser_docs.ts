@@ -11,7 +11,7 @@ export interface OptionDocs {
   /** The name of its value; undefined for an option without one. */
   readonly metavar: string | undefined;
   readonly description: string;
-  /** The only values it takes, if they are few. */
+  /** The allowed values, if there are only a few. */
   readonly choices: readonly string[];
   readonly repeats: boolean;
   readonly isRequired: boolean;
@@ -21,7 +21,7 @@ export interface ArgumentDocs {
   readonly metavar: string;
   readonly isOptional: boolean;
   readonly repeats: boolean;
-  /** The only values it takes, if they are few. */
+  /** The allowed values, if there are only a few. */
   readonly choices: readonly string[];
 }
 
@@ -60,7 +60,7 @@ export function docsOf(command: Command): CommandDocs {
   return { arguments: found, sections: sections.filter((one) => one.options.length > 0) };
 }
 
-/** The arguments of a usage, however they are wrapped. */
+/** Collects the arguments of a usage, at any nesting depth. */
 function argumentsIn(usage: Usage, isOptional = false, repeats = false): Omit<ArgumentDocs, "choices">[] {
   return usage.flatMap((term: UsageTerm) => {
     switch (term.type) {
@@ -76,7 +76,10 @@ function argumentsIn(usage: Usage, isOptional = false, repeats = false): Omit<Ar
   });
 }
 
-/** The names of the options inside terms of one type: repeatable options, or optional ones. */
+/**
+ * Collects the names of the options that are nested in terms of `type`: either the repeatable options or the optional
+ * options.
+ */
 function optionsBelow(type: "multiple" | "optional", usage: Usage, isBelow = false): Set<string> {
   const names = new Set<string>();
   for (const term of usage) {

@@ -1,4 +1,7 @@
-/** Runs a program for `start` of `sluice/stream`, in a process that is not ours: it handles no signal and never exits. */
+/**
+ * Runs a program for `start` of `sluice/stream`. The process belongs to the user's application, so this code handles no
+ * signals and never exits.
+ */
 
 import { Cluster } from "../../client/cluster.ts";
 import { type PlacedRow, queryStore, type StoreQuery } from "../../client/stream_queries.ts";
@@ -81,7 +84,7 @@ class EmbeddedStream implements RunningStream {
   readonly #joined = Promise.withResolvers<void>();
   #running: { readonly instance: StreamInstance; readonly cluster: Cluster } | null = null;
   #ended: Promise<void> = Promise.resolve();
-  /** Clients for queries: each query waits for its responses on a connection of its own. */
+  /** A pool of clients for queries. Each query waits for its responses on its own connection. */
   readonly #idle: Cluster[] = [];
   readonly #busy = new Set<Cluster>();
 

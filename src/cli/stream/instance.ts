@@ -28,7 +28,9 @@ export function checkedApplicationId(id: unknown, how: string): string {
   );
 }
 
-/** Separates the configs of a stream program from those of the connection, which stay in the options. */
+/**
+ * Separates the configs of a stream program from the connection configs. The connection configs stay in the options.
+ */
 export async function withStreamConfig<O extends ConnectionOptions>(given: O, context: CliContext) {
   const { options } = await withClientConfig(given, context);
   const settings = [...clientSettings(options, context)].filter(([name]) => isStreamConfig(name));
@@ -88,7 +90,8 @@ function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<S
 }
 
 /**
- * Null, with a warning, when the stores are in memory. Throws when a directory that the user has chosen cannot be used.
+ * Returns the state directory. If the stores are in memory, logs a warning and returns null. Throws if a directory that
+ * the user has chosen cannot be used.
  */
 async function stateDirectoryOf(
   { applicationId }: Topology,

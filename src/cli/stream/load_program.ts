@@ -44,8 +44,8 @@ export async function programText(file: string, context: CliContext): Promise<st
 }
 
 /**
- * The declarations of the file. Throws `UsageError` when the file is missing or declares nothing, and `CommandError`
- * when it fails. `code` is a file to import instead, such as one that contains the {@link programText}.
+ * Loads the declarations of a file. Throws `UsageError` if the file is missing or declares nothing, and `CommandError`
+ * if its code fails. `code` is a file to import instead, such as one that contains the {@link programText}.
  */
 export async function loadProgram(file: string, context: CliContext, code = file): Promise<Program> {
   const run = await bundled(

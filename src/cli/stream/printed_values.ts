@@ -1,5 +1,5 @@
 /**
- * The values of records that `sluice consume --format json` has printed, as a running program gets them. Protobuf's
+ * Converts records printed by `sluice consume --format json` to the values that a running program would get. Protobuf's
  * JSON has 64-bit integers as text, and only the schema distinguishes them from strings of digits.
  */
 
@@ -30,7 +30,9 @@ export class PrintedValues {
     this.#context = context;
   }
 
-  /** The bytes for the key or value of a line, which {@link jsonRecord} has `found` there. */
+  /**
+   * Returns the bytes for the key or value of a line. `found` is the part that {@link jsonRecord} parsed from the line.
+   */
   async bytesOf(
     found: Uint8Array | JsonPart | null,
     { line, part, topic }: { readonly line: string; readonly part: RecordPart; readonly topic: string },
@@ -74,7 +76,10 @@ export class PrintedValues {
   }
 }
 
-/** Another cluster has other schemas with the same ids, and a user may have changed the JSON. */
+/**
+ * Checks that decoding yields the same JSON. It may not: another cluster has other schemas with the same ids, and a
+ * user may have changed the JSON.
+ */
 function isDecodedAs(json: string, decode: () => string): boolean {
   try {
     return JSON.stringify(JSON.parse(decode())) === JSON.stringify(JSON.parse(json));

@@ -63,7 +63,10 @@ export const resetCommand = defineCommand({
   },
 });
 
-/** The internal topics of an application. The topic that lists the others is last, so that a reset can be repeated. */
+/**
+ * The internal topics of an application. The topic that lists the other topics comes last, so that an interrupted reset
+ * can be repeated.
+ */
 async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
   const existing = (await listTopics(cluster)).map(({ name }) => name);
   const own = (await readApplication(cluster, id))?.topics ?? await guessedTopics(cluster, id, existing);
@@ -71,7 +74,10 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
     .filter((topic) => topic.startsWith(`${id}-`) && existing.includes(topic));
 }
 
-/** For an application of an earlier release. The topics of "orders-eu" have the same prefix as those of "orders". */
+/**
+ * Guesses the topics of an application from an earlier release. The prefix alone is not enough: the topics of
+ * "orders-eu" also have the prefix of "orders".
+ */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);
   if (!groups.includes(id)) return [];

@@ -26,7 +26,8 @@ export async function runStreams(options: StreamRunOptions, context: CliContext)
   if (kept === null) return await runProgram(options, context, null);
   try {
     const platform = withLocalRoutes(context.platform, () => kept.routes);
-    // The file of client configs is removed before the registry needs it. An empty name stands for no file.
+    // Copies the client configs into the options, because their file is removed before the registry needs them. An
+    // empty name means no file.
     const settled = { ...options, clientConfig: "", set: [...clientSettings(options, context)] };
     return await runProgram(settled, { ...context, platform, process: kept.process }, kept);
   } catch (error) {
@@ -59,7 +60,7 @@ async function runProgram(
     ...kept === null ? {} : { stateBytes: kept.stateBytes },
   };
   return await withInstance(parts, context, async (instance) => {
-    // A broker that is killed cannot remove the files that it has written for the program.
+    // The program removes the files that the broker wrote for it, because a killed broker could not do so.
     if (kept !== null) context.platform.disk.remove(dirname(options.file));
     const interrupts = listenForInterrupts(context, () => {
       isStopping = true;

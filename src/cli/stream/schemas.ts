@@ -11,7 +11,7 @@ import { CommandError } from "../exit.ts";
 import type { RegistryOptions } from "../shared/schemas/registry.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 
-/** Opened with the first record that needs it. */
+/** The registry is opened when the first record needs it. */
 export function registryOf(
   cluster: Cluster,
   options: RegistryOptions,
@@ -29,7 +29,10 @@ export function registryOf(
   };
 }
 
-/** A program needs its values at once. It runs in a process of its own, which has limits when it is deployed. */
+/**
+ * Parses the schema in this process, because a program needs its values at once. The program has its own process, which
+ * has limits when it is deployed.
+ */
 async function parsed(
   found: FoundSchema | null,
 ): Promise<{ readonly id: number; readonly parsed: Schema } | null> {

@@ -6,7 +6,7 @@ import type { ConnectionOptions } from "../shared/connection/connect.ts";
 import { configName, parseConfig } from "../shared/values/config_values.ts";
 import { type Message, message, multiple, option, valueOf } from "../shared/values/options.ts";
 
-/** A topic config, or a client config file, which is the meaning of --config in all other commands. */
+/** The value of --config: either a topic config, or a client config file as in all other commands. */
 type ConfigOrFile = readonly [name: string, value: string] | { readonly file: string };
 
 function parseConfigOrFile(text: string): ConfigOrFile {

@@ -22,7 +22,7 @@ function replicasOf(dirs: readonly LogDirDescription[], topic: string): ReplicaS
     .sort((a, b) => a.partition - b.partition || a.brokerId - b.brokerId);
 }
 
-/** The dirty fraction of the compactable data; null when there are none. */
+/** The dirty fraction of the compactable data; null if there is no such data. */
 function dirtyRatio({ storage }: ReplicaSize): number | null {
   if (storage === null || storage.dirtyBytes === null) return null;
   const total = storage.dirtyBytes + (storage.cleanBytes ?? 0);

@@ -1,4 +1,7 @@
-/** Runs a command for each record. The record reaches it as input and as variables, never as an argument. */
+/**
+ * Runs a command for each record. The command gets the record on standard input and in environment variables, never as
+ * an argument.
+ */
 
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -27,10 +30,10 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   if (rejectCode > 255) {
     throw new UsageError(`--reject-code is ${rejectCode}; expected an exit code up to 255`);
   }
-  // A mistyped command would use up the deliveries of a record.
+  // Checks the command in advance, because a mistyped command would use up a record's delivery attempts.
   const obstacle = whyNotRunnable(words[0]!);
   if (obstacle !== null) throw new CommandError(`cannot run "${words[0]}": ${obstacle}`);
-  // A job may start a worker, whose own jobs must not see the outer record.
+  // Drops inherited record variables. A job may start another worker, whose jobs must not see the outer record.
   const inherited = Object.entries(process.environment())
     .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))));
   const running = new Set<RunningCommand>();

@@ -27,9 +27,9 @@ export function failure(
 }
 
 /**
- * All fields of a record except its value, under names such as `KEY` and `HEADER_TRACE_ID`. Bytes that are not UTF-8,
- * or contain NUL, are in base64 under the name with `_BASE64`. If several headers have the same name, the last one
- * wins.
+ * All fields of a record except its value, with names such as `KEY` and `HEADER_TRACE_ID`. Bytes that are not UTF-8, or
+ * contain NUL, are encoded in base64, and their name gets the suffix `_BASE64`. If several headers have the same name,
+ * the last one wins.
  */
 export function fieldsOf(delivery: Delivery): Map<string, string> {
   const { topic, partition, offset, timestamp, deliveryCount, key, value, headers } = delivery;

@@ -38,7 +38,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
         return outcome;
       },
     });
-    // These handlers come first, because the second signal ends the process.
+    // These handlers are registered first, because the second signal ends the process.
     const releases = (["SIGINT", "SIGTERM"] as const)
       .map((signal) => context.process.onSignal(signal, () => interrupts.asked && jobs.kill()));
     const interrupts = listenForInterrupts(context, () => {

@@ -38,7 +38,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   const tellDown = (error: unknown) =>
     sayLine(context, `cannot reach ${url.origin}, retrying: ${messageOf(error)}`);
 
-  /** An error when there is no response. */
+  /** Posts the record. Resolves with an error if there is no response. */
   async function post(delivery: Delivery): Promise<Outcome | Error> {
     const abort = new AbortController();
     const timer = jobTimeoutMs === undefined ? null : timers.after(jobTimeoutMs, () => abort.abort());
@@ -62,7 +62,10 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
     }
   }
 
-  /** Keeps the record while the service is down: releases would use up the deliveries of the whole queue. */
+  /**
+   * Keeps the record and retries while the service is down. Releasing records would use up the delivery attempts of the
+   * whole queue.
+   */
   async function run(delivery: Delivery): Promise<Outcome> {
     const retries = new Retries(platform);
     while (true) {
@@ -110,7 +113,7 @@ function withoutLogin(given: URL): { readonly url: URL; readonly login: [string,
   }
 }
 
-/** Values are percent-encoded where they have other characters than visible ASCII. */
+/** Characters other than visible ASCII are percent-encoded in the values. */
 function headersOf(delivery: Delivery): [string, string][] {
   const fields = [...fieldsOf(delivery)].map(([name, value]): [string, string] => [
     `sluice-${name.replaceAll("_", "-").toLowerCase()}`,

@@ -13,15 +13,17 @@ const CORDON = "cordoned.log.dirs";
 /** The config with which the cluster marks a removed node. */
 const REMOVED = "cluster.removed";
 
-/** Cordons a broker, so that it gets no new replicas, or ends that (KIP-1066). Existing replicas stay. */
+/**
+ * Cordons or uncordons a broker (KIP-1066). A cordoned broker gets no new replicas, but keeps its existing replicas.
+ */
 export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boolean): Promise<Outcome> {
   const broker = { type: ResourceType.BROKER, name: String(brokerId) };
   return alterConfigs(cluster, broker, [{ name: CORDON, value: isCordoned ? "*" : null }]);
 }
 
 /**
- * Whether the process at a broker's address is really that broker; only its own configs can show this. Null when the
- * client has no permission to request them.
+ * Whether the process at a broker's address is really that broker. The check reads the broker's own configs, because
+ * nothing else shows this. Null if the client may not read them.
  */
 export async function isItself(cluster: Cluster, brokerId: number): Promise<boolean | null> {
   const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };
@@ -51,8 +53,8 @@ export async function cordonedBrokers(
 }
 
 /**
- * Removes a broker or controller from the cluster (KIP-631). On Sluice its process does not register again by itself;
- * on Kafka it does when it starts.
+ * Removes a broker or controller from the cluster (KIP-631). A removed Sluice node does not register again by itself. A
+ * removed Kafka node registers again when it starts.
  */
 export async function removeNode(cluster: Cluster, brokerId: number): Promise<Outcome> {
   const outcome = await callController(cluster, unregisterApi, { brokerId, staysOut: true });

@@ -16,7 +16,7 @@ export interface Outcome {
 /** The errors that mean that another controller is active now. */
 const MOVED: ReadonlySet<number> = new Set([ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_LEADER_OR_FOLLOWER]);
 
-/** Whether a response says, at any place in it, that another controller is active now. */
+/** Whether any part of a response says that another controller is now active. */
 function hasMoved(answer: unknown): boolean {
   if (typeof answer !== "object" || answer === null || ArrayBuffer.isView(answer)) return false;
   return Object.entries(answer).some(([name, value]) =>

@@ -40,7 +40,7 @@ export async function describeCluster(
   const brokers = response.brokers
     .map(({ brokerId: id, host, port, rack, isFenced, machine }) => ({
       ...{ id, host, port, rack, isFenced },
-      // Kafka's brokers do not report their machine.
+      // Falls back to the host, because Kafka's brokers do not report their machine.
       machine: machine || host,
     }))
     .sort((a, b) => a.id - b.id);
@@ -147,8 +147,8 @@ export function replicasByBroker(dirs: readonly LogDirDescription[]): Map<number
 }
 
 /**
- * A lower bound for how far a broker's clock is ahead of this machine's, in milliseconds. Null when the broker does not
- * respond, or does not report its time, as with Kafka.
+ * A lower bound, in milliseconds, on how far a broker's clock is ahead of the local clock. Null if the broker does not
+ * respond or, like Kafka, does not report its time.
  */
 export async function clockAheadMs(cluster: Cluster, brokerId: number): Promise<number | null> {
   const { clock } = cluster.options;

@@ -105,7 +105,7 @@ export async function topicConfigValues(
   return values;
 }
 
-/** The value of one config as a broker itself has it; null when it has none. */
+/** Reads the value of one config from the broker itself; null if it has no value there. */
 export async function brokerConfigValue(
   cluster: Cluster,
   brokerId: number,

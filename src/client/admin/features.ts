@@ -39,7 +39,7 @@ export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
   });
 }
 
-/** The finalized level of one feature, as any broker has it; 0 while it is off or unknown. */
+/** The finalized level of one feature, read from any broker; 0 if the feature is disabled or unknown. */
 export async function featureLevel(cluster: Cluster, name: string): Promise<number> {
   const answer = await cluster.sendToAny(apiVersions, {
     clientSoftwareName: "sluice",

@@ -12,7 +12,10 @@ export function damagedReplicas(dirs: readonly LogDirDescription[]): ReplicaSize
   return dirs.flatMap(({ replicas }) => replicas).filter(({ storage }) => (storage?.damage.length ?? 0) > 0);
 }
 
-/** Lets these replicas go on without the records that no live replica has. Outcomes are named `topic-partition`. */
+/**
+ * Accepts the loss of the records that no live replica has, so that these replicas can continue. Outcomes are named
+ * `topic-partition`.
+ */
 export async function acceptLosses(cluster: Cluster, replicas: readonly ReplicaSize[]): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   for (const [brokerId, ofBroker] of Map.groupBy(replicas, (one) => one.brokerId)) {

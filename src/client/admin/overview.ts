@@ -25,10 +25,10 @@ export type BrokerState = "alive" | "fenced" | "draining" | "drained";
 
 export interface BrokerOverview extends BrokerDescription {
   readonly state: BrokerState;
-  /** The number of partitions that it leads, and of its replicas. */
+  /** The number of partitions that the broker leads, and the number of replicas that it has. */
   readonly leaders: number;
   readonly replicas: number;
-  /** The size of its replicas; null when it did not answer. */
+  /** The size of the broker's replicas; null if the broker did not respond. */
   readonly sizeBytes: number | null;
   /** Its log directories whose disk has failed. */
   readonly lostDirectories: readonly string[];
@@ -64,7 +64,7 @@ export interface ClusterOverview {
 
 /**
  * Collects the whole state. Values that a broken cluster does not return are null. For repeated calls, use a separate
- * client for requests to the controller: brokers respond in order, and a broker that cannot reach its controller delays
+ * client for requests to the controller. Brokers respond in order, so a broker that cannot reach its controller delays
  * all later responses.
  */
 export async function describeOverview(
@@ -75,7 +75,7 @@ export async function describeOverview(
   const topics = await listTopics(cluster);
   // In the node's own process each response arrives immediately, so yield to other work in between.
   await timers.yield();
-  // All other topics have as many replicas in sync as their configs require.
+  // Only these topics need a closer check. All other topics have as many in-sync replicas as their configs require.
   const incomplete = topics.filter(({ partitions }) => partitions.some(isUnderReplicated));
   const [description, dirs, minIsr] = await Promise.all([
     describeCluster(cluster, { fenced: true }),
@@ -85,7 +85,7 @@ export async function describeOverview(
   await timers.yield();
   const cordoned = await cordonedBrokers(cluster, description.brokers);
   await timers.yield();
-  // Last, so that a missing controller does not delay the rest.
+  // The controller requests come last, so that a missing controller does not delay the other requests.
   const [quorum, moves] = await Promise.all([
     unlessRefused(cluster, describeQuorum(controllerClient)),
     unlessRefused(cluster, listReassignments(controllerClient)),
@@ -111,7 +111,7 @@ export async function describeOverview(
   };
 }
 
-/** The controller's response; null when it refuses or does not come in time. */
+/** Awaits the controller's response. Returns null if the request is rejected or times out. */
 async function unlessRefused<T>(cluster: Cluster, answer: Promise<T>): Promise<T | null> {
   const { timers, connectTimeoutMs } = cluster.options;
   try {
@@ -135,13 +135,13 @@ function stateOf(
 type Hosted = Pick<BrokerOverview, "leaders" | "replicas">;
 const NO_PARTITIONS: Hosted = { leaders: 0, replicas: 0 };
 
-/** Counts the partitions of a cluster, and the partitions of each broker that has any; one per step. */
+/** Counts the partitions of a cluster, in total and for each broker that has any. Handles one per step. */
 function* countPartitions(
   topics: readonly TopicMetadata[],
   minIsr: ReadonlyMap<string, string>,
   moves: readonly Reassignment[],
 ): Generator<void, { readonly totals: Totals; readonly byBroker: ReadonlyMap<number, Hosted> }> {
-  // A replica that is still being copied is not missing.
+  // A replica that is still being copied does not count as missing.
   const coming = new Map(moves.map((one) => [`${one.topic}-${one.partition}`, one.adding.length]));
   const byBroker = new Map<number, { leaders: number; replicas: number }>();
   const totals = { partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 };

@@ -19,7 +19,10 @@ export interface PartitionDescription extends PartitionMetadata {
   readonly remote: RemoteStorageState | null;
 }
 
-/** Some partitions of a topic, and the replicas on the disks of the brokers that respond, by broker. */
+/**
+ * Describes some partitions of a topic, with their replicas on disk, grouped by broker. Brokers that do not respond are
+ * omitted.
+ */
 export async function describePartitions(
   cluster: Cluster,
   topic: string,

@@ -29,7 +29,9 @@ export interface QuorumReplica {
   /** When it last fetched, and when it was last caught up, in Unix milliseconds; -1 for never. */
   readonly lastFetchMs: number;
   readonly lastCaughtUpMs: number;
-  /** Whether the node was removed from the cluster and is running: it waits until it is admitted again. */
+  /**
+   * Whether the node was removed from the cluster but is still running. Such a node waits until it is admitted again.
+   */
   readonly isRemoved: boolean;
   /** Null when the leader does not report it. */
   readonly endpoint: ControllerEndpoint | null;
@@ -87,8 +89,8 @@ function quorumOf(partition: DescribedQuorum, nodes: QuorumNodes): QuorumDescrip
 }
 
 /**
- * A controller, identified by its node id and the id of its metadata directory: with another disk it is another
- * voter.
+ * A controller, identified by its node id and the id of its metadata directory. The same node with a new disk is a
+ * different voter.
  */
 export interface VoterKey {
   readonly id: number;
@@ -125,8 +127,8 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<vo
 const UNCHANGED: ReadonlySet<number> = new Set([ErrorCode.DUPLICATE_VOTER, ErrorCode.VOTER_NOT_FOUND]);
 
 /**
- * Whether the voters are as wanted although a leader refused the change. When a controller loses its leadership during
- * the change, the request is repeated, and the next leader may have the change already.
+ * Whether the voter change has taken effect although the leader rejected it. This can happen when a controller loses
+ * leadership during the change. The request is then repeated, and the new leader may already have the change.
  */
 async function isDone(
   cluster: Cluster,

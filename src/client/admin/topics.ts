@@ -135,7 +135,7 @@ export interface TrimTo extends TopicPartition {
   readonly offset: number;
 }
 
-/** Removes the records before an offset. The results are the new starts of the logs, in the order of `places`. */
+/** Removes the records before an offset. Returns the new log start offsets, in the order of `places`. */
 export function trimPartitions(cluster: Cluster, places: readonly TrimTo[]): Promise<number[]> {
   const { requestTimeoutMs: timeoutMs } = cluster.options;
   return askLeaders<TrimTo, number>(cluster, places, {

@@ -49,8 +49,8 @@ export function isOpen({ state }: { readonly state: string }): boolean {
 }
 
 /**
- * The transactional ids of all brokers, sorted by name. `openForMs` selects the ids whose transaction began more than
- * that time ago and, unless `states` is given, is still open.
+ * Lists the transactional ids on all brokers, sorted by name. `openForMs` selects the ids whose transaction began more
+ * than that time ago. Unless `states` is given, the transaction must also still be open.
  */
 export async function listTransactions(
   cluster: Cluster,
@@ -142,8 +142,8 @@ export async function findHanging(
     if (!isKnown) hanging.push(one);
   }
   if (hanging.length === 0) return [];
-  // A transaction that ended before the request to its coordinator is not hanging, and its producer may have begun the
-  // next one.
+  // Checks the partitions again. A transaction that ended before the request to its coordinator is not hanging, and its
+  // producer may have begun the next transaction.
   const still = new Set((await openIn(cluster, places)).map(nameOfOpen));
   return hanging.filter((one) => still.has(nameOfOpen(one)));
 }
@@ -189,7 +189,8 @@ export async function abortHanging(cluster: Cluster, hanging: HangingTransaction
     markers: [{
       producerId,
       producerEpoch,
-      // Without an earlier marker of this producer there is no epoch.
+      // Uses 0 if the coordinator epoch is unknown, which is the case until the partition has a marker of this
+      // producer.
       coordinatorEpoch: Math.max(0, coordinatorEpoch),
       transactionResult: false,
       topics: [{ name: topic, partitionIndexes: [partition] }],

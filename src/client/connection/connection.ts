@@ -1,6 +1,6 @@
 /**
- * One connection to a broker or controller: requests are pipelined, responses come back in their order, and each
- * API is spoken at the highest version that both sides know (ApiVersions, KIP-511).
+ * One connection to a broker or controller. Requests are pipelined, and responses arrive in request order. Each API
+ * uses the highest version that both sides support (ApiVersions, KIP-511).
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
@@ -25,30 +25,35 @@ export interface ClientConnectionOptions {
   readonly timers: Timers;
   readonly clientId: string;
   readonly softwareVersion: string;
-  /** How long to wait for each response, in milliseconds, and for the connection unless `connectTimeoutMs` is set. */
+  /**
+   * The timeout for each response, in milliseconds. It also applies to connecting, unless `connectTimeoutMs` is set.
+   */
   readonly requestTimeoutMs: number;
   /** The timeout for connecting, and for each response until the connection is ready, in milliseconds. */
   readonly connectTimeoutMs?: number;
   /**
-   * Whether a timeout fails only its own request: earlier requests keep waiting, and new ones need another
-   * connection. Otherwise the connection is closed and all of them fail.
+   * If true, a timeout fails only its own request. Earlier requests keep waiting, but new requests need another
+   * connection. If false, a timeout closes the connection and fails all requests.
    */
   readonly timesOutAlone?: boolean;
   /** How to log in; null or left out where the broker requires no login. */
   readonly login?: ClientLogin | null;
   /**
-   * The number of buffers that large responses use in rotation. The bytes of a response are then valid only until that
-   * many further responses have arrived. Without this option they belong to the caller.
+   * The number of buffers that large responses use in rotation. The bytes of a response are then valid only until this
+   * many further responses have arrived. Without this option, the caller owns the bytes.
    */
   readonly reusedFrames?: number;
 }
 
 /** How one request is sent. */
 export interface SendOptions {
-  /** A lower version than the highest one that both sides support. */
+  /** A version to use instead of the highest version that both sides support. It must be lower. */
   readonly version?: number;
   readonly timeoutMs?: number;
-  /** Whether the broker sends no response (Produce with acks=0): resolves with null once the request is written. */
+  /**
+   * True if the broker sends no response (Produce with acks=0). The call then resolves with null once the request is
+   * written.
+   */
   readonly noResponse?: boolean;
   /** The approximate size of a large request, so that its buffer need not grow repeatedly. */
   readonly sizeHintBytes?: number;
@@ -61,7 +66,7 @@ interface Pending {
   reject(error: unknown): void;
 }
 
-/** The part of its lifetime after which a login is renewed: between 0.85 and 0.95 in Kafka's clients. */
+/** A login is renewed after this fraction of its lifetime. Kafka's clients use between 0.85 and 0.95. */
 const RENEWED_AFTER = 0.85;
 /** The largest response that is accepted. */
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
@@ -91,8 +96,8 @@ export class ClientConnection {
 
   /** Connects and agrees on versions. Rejects with `NetworkError` when the address does not answer. */
   static async open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
-    // The operating system also accepts connections for a stopped process, so only a response shows that the process
-    // runs.
+    // The connect timeout also covers the first response. The operating system accepts connections even for a stopped
+    // process, so only a response shows that the process runs.
     const timeoutMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
     const stream = await options.network.connect(address, { timeoutMs });
     const connection = new ClientConnection(stream, address, options);
@@ -116,7 +121,7 @@ export class ClientConnection {
     return this.#closed !== undefined;
   }
 
-  /** The versions of `api` that both sides speak, or undefined when the other side does not serve it. */
+  /** The versions of `api` that both sides support, or undefined if the other side does not serve the API. */
   versionsOf(api: Api): VersionRange | undefined {
     const theirs = this.#versions.get(api.key);
     if (theirs === undefined) return undefined;

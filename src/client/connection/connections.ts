@@ -11,13 +11,14 @@ export class Connections {
     this.#options = options;
   }
 
-  /** The connection of that name, to `address` if it has to be opened. Rejects with `NetworkError`. */
+  /** Returns the connection with this name, and opens it to `address` if necessary. Rejects with `NetworkError`. */
   async to(address: Address, name: string): Promise<ClientConnection> {
     const known = this.#opened.get(name);
     if (known !== undefined) {
       const connection = await known.catch(() => undefined);
       if (connection !== undefined && !connection.closed) return connection;
-      // The owner has closed this connection in the meantime, and may never close a new one.
+      // Does not reconnect if the owner has closed this connection in the meantime, because the owner might never close
+      // a new connection.
       if (!this.#opened.has(name)) throw new NetworkError("closed", "the connection was closed");
       if (this.#opened.get(name) === known) this.#opened.delete(name);
     }

@@ -16,8 +16,8 @@ export interface FirstOpen<T> {
 }
 
 /**
- * Opens `addresses` in order, with a short delay in between, and resolves with the first success; null when all fail.
- * Rejects with any error that `onFailure` throws. Other running attempts continue.
+ * Tries `addresses` in order, with a short delay between attempts. Resolves with the first success, or with null if all
+ * fail. Rejects with any error that `onFailure` throws. Other running attempts are not cancelled.
  */
 export function firstOpen<T>(
   addresses: readonly Address[],

@@ -1,6 +1,6 @@
 /**
- * Reads the response frames of a connection: small ones with few reads, and large ones directly into their own
- * buffer.
+ * Reads the response frames of a connection. Small frames need few reads, and large frames are read directly into their
+ * own buffer.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -49,7 +49,7 @@ export class FrameReader {
     const at = this.#from;
     const buffer = this.#buffer;
     const length = (buffer[at]! << 24) | (buffer[at + 1]! << 16) | (buffer[at + 2]! << 8) | buffer[at + 3]!;
-    // A TLS listener answers plain text with an alert, of version 3.x.
+    // A TLS listener responds to plain text with a TLS alert of version 3.x, which begins with these bytes.
     if (length >>> 16 === 0x1503) throw new NetworkError("tls", "read response: the server expects TLS");
     if (length < 4 || length > this.#maxFrameBytes) {
       throw new DecodeError(`read response: invalid length ${length}; expected 4 to ${this.#maxFrameBytes}`);
@@ -90,7 +90,10 @@ export class FrameReader {
     this.#hasRead = true;
   }
 
-  /** Brokers answer the first request of every accepted client, even before its login. */
+  /**
+   * The error for a closed stream. It says if no response came at all, because brokers respond to the first request of
+   * every accepted client, even before its login.
+   */
   #endOfStream(): NetworkError {
     const when = this.#hasRead ? "" : " without a response";
     return new NetworkError("reset", `the server closed the connection${when}`);

@@ -15,14 +15,14 @@ export interface FetchOnceOptions {
   readonly offset: number;
   /** The most bytes, unless a single batch is larger. */
   readonly maxBytes: number;
-  /** How long the broker may wait for a first record, in milliseconds; not at all unless it is set. */
+  /** How long the broker may wait for a first record, in milliseconds. By default it does not wait. */
   readonly maxWaitMs?: number;
   readonly isolation: Isolation;
 }
 
 /**
- * The records from an offset on, as many as fit. Throws like `askLeaders`, `BrokerError` with OFFSET_OUT_OF_RANGE for
- * an invalid offset, and `DecodeError` for a damaged batch.
+ * Fetches as many records from an offset on as fit into one response. Throws the errors of `askLeaders`, `BrokerError`
+ * with OFFSET_OUT_OF_RANGE for an invalid offset, and `DecodeError` for a corrupt batch.
  */
 export async function fetchOnce(
   cluster: Cluster,
@@ -33,7 +33,8 @@ export async function fetchOnce(
     action: "fetch",
     ask: async (brokerId) => {
       const { topicId = ZERO_UUID, partitions = [] } = cluster.known(topic) ?? {};
-      // Without the leader epoch, a former leader responds as a follower, which may lack records (KIP-392).
+      // Sends the leader epoch. Without it, a former leader would respond as a follower, and may lack records
+      // (KIP-392).
       const leaderEpoch = partitions[partition]?.leaderEpoch ?? -1;
       const place = { topic, topicId, partition, offset: options.offset, leaderEpoch };
       return [await askLeader(cluster, brokerId, place, options)];

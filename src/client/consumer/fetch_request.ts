@@ -30,7 +30,10 @@ export interface BuiltFetch {
   readonly maxVersion: number;
 }
 
-/** A request without a session (KIP-227), in the order of `places`: the first partitions get their bytes first. */
+/**
+ * Builds a request without a session (KIP-227). Partitions are listed in the order of `places`, and the broker fills
+ * the response in that order.
+ */
 export function fetchRequestOf(
   places: readonly FetchPlace[],
   options: FetcherOptions,

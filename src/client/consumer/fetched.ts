@@ -78,7 +78,7 @@ export class FetchedRecords implements TopicPartition {
     return this.#batches.at(-1)?.partitionLeaderEpoch ?? -1;
   }
 
-  /** The batches that applications see, as they are stored. */
+  /** The batches that are visible to applications, in their stored form. */
   get batches(): readonly BatchView[] {
     return this.#visibleBatches();
   }
@@ -144,7 +144,7 @@ export class FetchedRecords implements TopicPartition {
   }
 }
 
-/** The batches of a range, each validated. The last one may be incomplete and is left out then. */
+/** Splits bytes into batches and validates each. An incomplete last batch is omitted. */
 function wholeBatches({ topic, partition }: TopicPartition, bytes: Uint8Array): BatchView[] {
   const batches: BatchView[] = [];
   const cursor = new BatchCursor(bytes);

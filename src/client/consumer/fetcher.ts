@@ -1,6 +1,6 @@
 /**
- * Reads a set of partitions from all their leaders at once: one long poll at each broker, and the results in a queue
- * of bounded size. It knows nothing about groups: its caller adds and removes partitions.
+ * Reads a set of partitions from all their leaders at once. It keeps one long poll at each broker, and puts the results
+ * into a bounded queue. It knows nothing about groups: its caller adds and removes partitions.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -40,7 +40,7 @@ interface Reading extends FetchPlace {
   readonly retries: Retries;
 }
 
-/** Fetched records. They are valid as long as their partition is still read from the position of their request. */
+/** Fetched records. They become invalid if their partition is removed or its read position is changed. */
 interface Fetched {
   readonly reading: Reading;
   readonly records: FetchedRecords;
@@ -75,8 +75,8 @@ export class Fetcher {
   }
 
   /**
-   * Starts to read a partition at `offset`. Given the epoch of the preceding record, the leader reports whether it has
-   * that record.
+   * Starts to read a partition at `offset`. If `fetchedEpoch`, the epoch of the preceding record, is given, the leader
+   * reports whether it has that record.
    */
   add({ topic, partition }: TopicPartition, offset: number, fetchedEpoch = -1): void {
     const known = this.#cluster.known(topic);
@@ -230,7 +230,7 @@ export class Fetcher {
     if (records.isEmpty) throw new DecodeError(`read ${keyOf(reading)}: the response has no complete batch`);
     reading.offset = records.nextOffset;
     reading.fetchedEpoch = records.leaderEpoch;
-    // Partitions with records move to the end, because a full response may leave out the last ones.
+    // Moves partitions with records to the end of the order, because a full response may omit the last partitions.
     this.#readings.delete(keyOf(reading));
     this.#readings.set(keyOf(reading), reading);
     this.#queue.pushLast({ reading, records });
@@ -248,8 +248,8 @@ export class Fetcher {
   }
 
   /**
-   * The offset is out of range, or belongs to an earlier topic: continues at the log start. False when the start cannot
-   * be determined now, because a broker may not know a new topic yet.
+   * Continues at the log start, because the offset is out of range or belongs to an earlier topic. Returns false if the
+   * log start is not available yet, because a broker may not know a new topic.
    */
   async #reset(reading: Reading): Promise<boolean> {
     const { isolation } = this.#options;
@@ -264,7 +264,10 @@ export class Fetcher {
     }
   }
 
-  /** Continues at another offset. Callers of {@link next} are notified after the records that were fetched earlier. */
+  /**
+   * Continues at another offset. Callers of {@link next} are notified only after they have received the records that
+   * were fetched earlier.
+   */
   #continueAt(reading: Reading, to: number): void {
     this.#queue.pushLast({ reading, from: reading.offset, to });
     this.#news.open();
@@ -309,10 +312,10 @@ export class Fetcher {
         const found = topic?.partitions[reading.partition];
         if (topic === undefined || found === undefined) continue;
         const isAnother = reading.topicId !== ZERO_UUID && reading.topicId !== topic.topicId;
-        // The topic was deleted and created again: its offsets count from the start.
+        // The topic was deleted and created again, so reading restarts at its beginning.
         if (isAnother && !await this.#reset(reading)) continue;
         reading.topicId = topic.topicId;
-        // Brokers respond that the partition has no leader, so this is not an outage of all brokers.
+        // A partition without a leader does not count as an outage of all brokers, because a broker has responded.
         if (found.leaderId < 0) this.#failingSinceMs = null;
         reading.leaderId = found.leaderId;
         reading.leaderEpoch = found.leaderEpoch;

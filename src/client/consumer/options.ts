@@ -20,7 +20,8 @@ export interface FetcherOptions {
   /** Whether reading waits for a deleted topic to be created again; otherwise that is an error. */
   readonly mayVanish?: (topic: string) => boolean;
   /**
-   * Called when an offset was out of range and reading continues elsewhere, after the earlier records were returned.
+   * Called when an offset was out of range and reading continues at another offset. The call comes after the earlier
+   * records were returned.
    */
   readonly onReset?: (place: TopicPartition, from: number, to: number) => void;
 }

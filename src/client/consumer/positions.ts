@@ -13,7 +13,7 @@ export type Position =
   | { readonly at: "offset"; readonly offset: number }
   /** The last `count` records of each partition. */
   | { readonly at: "tail"; readonly count: number }
-  /** The first record with this timestamp or a later one, or the end. */
+  /** The first record at or after this timestamp, or the end if there is no such record. */
   | { readonly at: "time"; readonly timestampMs: Long };
 
 /** The current start and end of a partition, and the offset at which reading starts. */
@@ -24,8 +24,8 @@ export interface StartingPoint extends TopicPartition {
 }
 
 /**
- * The start offsets. An explicit offset stays as it is, even when it is out of range: the caller decides what that
- * means.
+ * Resolves a position to start offsets. An explicit offset is returned unchanged even if it is out of range; the caller
+ * handles that case.
  */
 export async function startingPoints(
   cluster: Cluster,
@@ -37,7 +37,8 @@ export async function startingPoints(
   const [starts, ends, found] = await Promise.all([
     at(EARLIEST),
     at(LATEST),
-    // ListOffsets has special meanings for negative times, and no record is older than 1970.
+    // Uses 0 for a negative time, because negative times have special meanings in ListOffsets. No record is older than
+    // 1970.
     position.at === "time" ? at(position.timestampMs < 0 ? 0 : position.timestampMs) : [],
   ]);
   const points = partitions.map(({ topic, partition }, index) => {

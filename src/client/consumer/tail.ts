@@ -15,7 +15,8 @@ import type { StartingPoint } from "./positions.ts";
 /** The most bytes of one fetch. */
 const PIECE_BYTES = 262_144;
 /**
- * The maximum number of bytes read to find the tails of all partitions, and the minimum allowance of each partition.
+ * The read limits for finding tails: `all` is the maximum for all partitions together, and `each` is the minimum
+ * allowance of one partition.
  */
 const MAX_BYTES = { all: 33_554_432, each: 1_048_576 } as const;
 /** How many times the search goes further back, each time by twice as many offsets. */
@@ -37,8 +38,8 @@ interface SearchOptions extends TailOptions {
 }
 
 /**
- * The points with the offset of the first of the last `count` visible records. Each input point is `count` offsets
- * before the end.
+ * Moves each point to the first of the last `count` visible records. Each input point is `count` offsets before the
+ * end.
  */
 export async function withTails(
   cluster: Cluster,
@@ -62,8 +63,8 @@ export async function withTails(
 }
 
 /**
- * The offset may be followed by fewer records than requested, when the records are not found within the limits or
- * cannot be read.
+ * Finds the offset at which the tail begins. The tail may be shorter than requested if its records are not found within
+ * the limits or cannot be read.
  */
 async function tailOffset(
   cluster: Cluster,
@@ -86,7 +87,7 @@ async function tailOffset(
     }
     return from;
   } catch (error) {
-    // A user who may trim a topic or reset a group may lack the permission to read.
+    // Falls back to `from`, because a user who may trim a topic or reset a group may lack the permission to read.
     if (error instanceof BrokerError || error instanceof DecodeError) return from;
     throw error;
   }
@@ -111,8 +112,8 @@ class Tail {
   }
 
   /**
-   * Whether every offset from `from` to `to` has a record. Checks only the first part of a long tail, so that topics
-   * without gaps, which most are, are not read twice.
+   * Whether every offset from `from` to `to` has a record. For a long tail, only the first part is checked. Most topics
+   * have no gaps, and this avoids reading them twice.
    */
   async beginsDense(from: number, to: number): Promise<boolean> {
     for (let next = from; next < to && this.#bytes < PIECE_BYTES;) {
@@ -124,8 +125,8 @@ class Tail {
   }
 
   /**
-   * Counts the records from `from` to `to`, before the part that was counted already; false when there are too many
-   * bytes.
+   * Counts the records from `from` to `to`, the range just before the part that is already counted. Returns false if
+   * the byte limit is exceeded.
    */
   async read(from: number, to: number): Promise<boolean> {
     let offsets: number[] = [];

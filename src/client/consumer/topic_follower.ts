@@ -12,7 +12,7 @@ const PIECE_BYTES = 4_194_304;
 
 /** The state that the records build. */
 export interface TopicState {
-  /** Empties the state: the topic was created again, or records were deleted before they were read. */
+  /** Empties the state. Called when the topic was created again, or when records were deleted before they were read. */
   clear(): void;
   apply(fetched: FetchedRecords): void | Promise<void>;
 }

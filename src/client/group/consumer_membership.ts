@@ -48,7 +48,7 @@ export class ConsumerMembership implements GroupMembership {
   #reconciled = NOTHING;
   /** Why the last heartbeat had no response, or null. */
   #outage: unknown = null;
-  /** No heartbeats are sent until {@link join}: the consumer may still read partitions that it has lost. */
+  /** Pauses heartbeats until {@link join}, because the consumer may still be reading partitions that it has lost. */
   #isPaused = true;
   #hasLeft = false;
 
@@ -114,7 +114,8 @@ export class ConsumerMembership implements GroupMembership {
     const { coordinator, cluster, options: { groupId, groupInstanceId: instanceId } } = this.#parts;
     const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
     const request = { groupId, memberId: this.memberId, instanceId, memberEpoch };
-    // A first heartbeat in flight may already have added the member, but that is not worth a retry.
+    // A member without a generation does not retry its leave request. A first heartbeat in flight may already have
+    // added the member, but that is not worth a retry.
     const timeoutMs = this.generationId === NO_GENERATION ? 0 : LEAVE_TIMEOUT_MS;
     try {
       await coordinator.ask(consumerGroupHeartbeat, request, {
@@ -158,7 +159,8 @@ export class ConsumerMembership implements GroupMembership {
   /** Every heartbeat has all fields, so that a lost response loses no assignment. */
   #send() {
     const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;
-    // The consumer may begin to read a partition as soon as it has received the assignment.
+    // Partitions count as owned once the consumer has received the assignment, because it may begin to read them at
+    // once.
     const owned = new Map(this.#reconciled.byId);
     for (const [topicId, added] of minus(this.#given.byId, owned)) {
       owned.set(topicId, [...owned.get(topicId) ?? [], ...added]);
@@ -174,7 +176,7 @@ export class ConsumerMembership implements GroupMembership {
     }, { timeoutMs: 0 });
   }
 
-  /** Makes an assignment the target. Topics whose ids are not known yet are left out, and the result is false then. */
+  /** Makes an assignment the target. If some topic ids are not known yet, omits these topics and returns false. */
   async #take(assigned: readonly AssignedTopic[], losses: number): Promise<boolean> {
     const { cluster, onAttention } = this.#parts;
     const nameOf = (id: string) =>

@@ -1,7 +1,7 @@
 /**
- * The messages between members of a group, which the coordinator passes on as bytes: an int16 version, then the
- * message (protocol type "consumer"; KIP-429, KIP-792, KIP-881). Members may be clients of several languages, so
- * decoding is lenient: newer versions are read as far as they are known, and fields at the end may be missing.
+ * The messages between members of a group, which the coordinator passes on as bytes: an int16 version, then the message
+ * (protocol type "consumer"; KIP-429, KIP-792, KIP-881). Decoding is lenient, because members may be clients in
+ * different languages. Of a newer version only the known fields are read, and trailing fields may be missing.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";

@@ -21,15 +21,18 @@ export type Lane = "membership" | "offsets";
 /** The options of a request to the coordinator. */
 export interface AskOptions<R> {
   readonly lane?: Lane;
-  /** The coordinator's error in a response, or NONE; by default the first one that is in it. */
+  /**
+   * Extracts the coordinator's error code from a response, or NONE. By default, the first error in the response is
+   * used.
+   */
   readonly errorOf?: (response: R) => number;
   /** Further temporary errors after which the request is repeated. */
   readonly passing?: ReadonlySet<number>;
   /** How long one request may take, in milliseconds; the cluster's request timeout when left out. */
   readonly requestTimeoutMs?: number;
-  /** How long to keep trying, in milliseconds; as long as a request may take when left out. */
+  /** How long to keep retrying, in milliseconds. Defaults to the timeout of one request. */
   readonly timeoutMs?: number;
-  /** A lower version than the highest one that both sides support. */
+  /** A version to use instead of the highest version that both sides support. It must be lower. */
   readonly version?: number;
 }
 
@@ -118,7 +121,7 @@ export class CoordinatorClient {
     this.#connections.closeAll();
   }
 
-  /** Rejects a request that waits for its response; the next request opens a new connection. */
+  /** Rejects the pending request of a lane. The next request opens a new connection. */
   abandon(lane: Lane): void {
     this.#abandoned[lane]++;
     this.#connections.close(lane);

@@ -49,7 +49,7 @@ export interface GroupMember {
   readonly groupInstanceId: string | null;
   readonly clientId: string;
   readonly host: string;
-  /** Null when the group is not a consumer group, or its leader wrote other bytes. */
+  /** Null if the group is not a consumer group, or if its leader wrote the assignment in another format. */
   readonly assigned: TopicPartitions | null;
 }
 
@@ -93,7 +93,7 @@ export async function listGroups(
       return [];
     }
   }));
-  // Brokers before KIP-518 do not filter.
+  // Filters here too, because brokers before KIP-518 ignore the filter.
   const wanted = new Set(states.map((state) => state.toLowerCase()));
   return found.flat()
     .filter(({ state }) => wanted.size === 0 || state === "" || wanted.has(state.toLowerCase()))
@@ -140,7 +140,8 @@ export class GroupAdmin {
       throw new BrokerError(`describe group "${this.#groupId}"`, errorCode, errorMessage);
     }
     const isMissing = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || group.groupState === DEAD;
-    // This request does not support groups whose partitions the broker assigns.
+    // DescribeGroups does not support groups whose partitions the broker assigns, so try the requests for those group
+    // types.
     const other = isMissing ? await this.#describeAs("consumer") ?? await this.#describeAs("share") : null;
     if (other !== null) return other;
     return { ...classicGroupOf(group, this.#coordinator.nodeId), ...isMissing && { state: DEAD } };
@@ -195,8 +196,8 @@ export class GroupAdmin {
 }
 
 /**
- * Describes listed groups, by id, with at most three requests per broker. A group is missing when its coordinator
- * rejects the request or does not respond.
+ * Describes the listed groups with at most three requests per broker, and returns them by id. A group is omitted if its
+ * coordinator rejects the request or does not respond.
  */
 export async function describeGroups(
   cluster: Cluster,

@@ -57,8 +57,8 @@ export function topicsOf(offsets: readonly OffsetToCommit[]) {
 }
 
 /**
- * Commits offsets and resolves with the result for each. Errors about the membership (such as ILLEGAL_GENERATION) are
- * results, too. Throws like {@link CoordinatorClient.ask}.
+ * Commits offsets and resolves with the result for each. Membership errors, such as ILLEGAL_GENERATION, are returned as
+ * results and not thrown. Throws like {@link CoordinatorClient.ask}.
  */
 export async function commitOffsets(
   coordinator: CoordinatorClient,
@@ -80,10 +80,10 @@ export async function commitOffsets(
 }
 
 /**
- * The committed offsets of a group for `places`, or for all partitions when `places` is null; partitions without a
- * committed offset are omitted. A consumer that resumes from these offsets waits for transactions that commit offsets
- * (KIP-447); to only inspect the offsets, pass `requireStable: false`. Throws {@link BrokerError} for a rejection, and
- * like {@link CoordinatorClient.ask}.
+ * Fetches the committed offsets of a group for `places`, or for all partitions if `places` is null. Partitions without
+ * a committed offset are omitted. By default the call waits for transactions that commit offsets (KIP-447), as a
+ * resuming consumer must. To only inspect the offsets, pass `requireStable: false`. Throws {@link BrokerError} for a
+ * rejection, and the errors of {@link CoordinatorClient.ask}.
  */
 export async function fetchOffsets(
   cluster: Cluster,
@@ -132,8 +132,9 @@ async function fetchOnce(
 }
 
 /**
- * The committed offsets of several groups of one coordinator, in one request (KIP-709). The map lacks the groups that
- * need {@link fetchOffsets}: after a temporary error, or on an older broker. A refused group has no offsets.
+ * Fetches the committed offsets of several groups of one coordinator in one request (KIP-709). After a temporary error,
+ * or on an older broker, a group is missing from the map; use {@link fetchOffsets} for it. A group whose request is
+ * rejected has no offsets.
  */
 export async function fetchOffsetsOfGroups(
   cluster: Cluster,

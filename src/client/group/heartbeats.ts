@@ -22,7 +22,8 @@ export class HeartbeatPauses {
   #failures = 0;
 
   /**
-   * A member that waits for its first partitions sends its heartbeat sooner: only a later heartbeat can deliver them.
+   * A member that waits for its first partitions sends its next heartbeat sooner, because only a heartbeat response can
+   * deliver them.
    */
   after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
     this.#failures = 0;
@@ -31,7 +32,7 @@ export class HeartbeatPauses {
     return intervalMs;
   }
 
-  /** Warns when the back-off has reached its maximum; a new or moving coordinator responds before that. */
+  /** Warns only once the back-off has reached its maximum. A new or moving coordinator responds sooner than that. */
   afterFailure(logger: Logger, error: unknown): number {
     const pauseMs = FIRST_PAUSE_MS * 2 ** this.#failures++;
     if (pauseMs < MAX_RETRY_PAUSE_MS) return pauseMs;

@@ -20,16 +20,19 @@ export interface PartitionLag extends TopicPartition {
   /** The end of the partition; null when the partition is deleted or no leader answers. */
   readonly endOffset: number | null;
   /**
-   * The number of offsets between the committed offset and the end, without those that a share group has finished; null
-   * when either offset is unknown.
+   * The number of offsets between the committed offset and the end. Offsets that a share group has finished do not
+   * count. Null if either offset is unknown.
    */
   readonly lag: number | null;
   readonly metadata: string;
-  /** The member that reads it now; null without one, and in a share group, where there may be many. */
+  /**
+   * The member that currently reads the partition. Null if there is none. Also null in a share group, where there may
+   * be many.
+   */
   readonly memberId: string | null;
 }
 
-/** The lag of every partition that the group has committed or that is assigned in it, sorted. */
+/** The lag of every partition that has a committed offset or is assigned to a member, sorted. */
 export async function lagOf(
   cluster: Cluster,
   { members, protocolType }: GroupDescription,
@@ -66,7 +69,10 @@ export async function lagOf(
 /** A committed offset with the end of its partition and the lag; both are null when the end is unknown. */
 export type CommittedLag = Omit<CommittedOffset, "lag"> & Pick<PartitionLag, "endOffset" | "lag">;
 
-/** The committed offsets of many groups with their lags, in the order of `groups`: a few requests for each broker, and one for each share group. */
+/**
+ * The committed offsets and lags of many groups, in the order of `groups`. Needs a few requests for each broker, and
+ * one for each share group.
+ */
 export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]): Promise<CommittedLag[][]> {
   const committed = new Map<string, CommittedOffset[]>();
   await Promise.all(
@@ -95,7 +101,10 @@ export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]):
   );
 }
 
-/** The group may be deleted by now, or the user may lack the permission to see its offsets. */
+/**
+ * Returns no offsets if the request fails. The group may have been deleted, or the user may lack the permission to see
+ * its offsets.
+ */
 async function committedOrNothing(
   cluster: Cluster,
   { groupId, protocolType }: GroupListing,

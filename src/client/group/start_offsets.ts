@@ -12,8 +12,8 @@ import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offs
 export const SHARE_PROTOCOL = "share";
 
 /**
- * The start offsets with their lags, without the partitions that no worker has fetched from. With `places`, only those
- * partitions are requested, and an error for any of them throws.
+ * Fetches the start offsets and their lags. Partitions that no worker has fetched from are omitted. With `places`, only
+ * those partitions are requested, and an error for any of them is thrown.
  */
 export async function fetchStartOffsets(
   coordinator: CoordinatorClient,
@@ -39,7 +39,10 @@ export async function fetchStartOffsets(
   );
 }
 
-/** Sets start offsets, and creates the group if there is none. An error of the group is the result of each offset. */
+/**
+ * Sets start offsets, and creates the group if it does not exist. A group-level error is returned as the result of
+ * every offset.
+ */
 export async function alterStartOffsets(
   coordinator: CoordinatorClient,
   groupId: string,

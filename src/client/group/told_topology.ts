@@ -1,6 +1,6 @@
 /**
- * The topology of a stream program, as text. The leader of its group adds it to the assignment of one member, so that
- * clients that describe the group can read it. Other assignors have other data there.
+ * The topology of a stream program, as text. The group leader adds it to the user data of one member's assignment, so
+ * that clients that describe the group can read it. Other assignors put other data in that field.
  */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -12,7 +12,7 @@ export interface ToldTopology {
   readonly topology?: string;
 }
 
-/** The text in the assignments of a group; null when none has it. */
+/** Finds the topology text in the assignments of a group; null if no assignment contains it. */
 export function topologyIn(assignments: readonly Uint8Array[]): string | null {
   for (const assignment of assignments) {
     try {

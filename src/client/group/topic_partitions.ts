@@ -20,7 +20,7 @@ export function countPartitions(partitions: TopicPartitions): number {
   return count;
 }
 
-/** One by one, in the order of the map. */
+/** Lists the partitions individually, in the order of the map. */
 export function flatten(partitions: TopicPartitions): TopicPartition[] {
   return [...partitions].flatMap(([topic, indexes]) => indexes.map((partition) => ({ topic, partition })));
 }

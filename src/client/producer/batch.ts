@@ -41,7 +41,7 @@ export class ProducerBatch {
   mayBeStored = false;
   /** The error of the last attempt. */
   lastError: Error | null = null;
-  /** One entry for each record, as soon as any record has a callback. */
+  /** One entry for each record. Null until a record has a callback. */
   callbacks: (RecordCallback | undefined)[] | null = null;
   #builder: BatchBuilder | null;
   #bytes: Uint8Array<ArrayBuffer> | null = null;

@@ -18,7 +18,10 @@ export class IdentitySource {
   #isWanted: boolean;
   #current: ProducerIdentity | null = null;
 
-  /** `isWanted` is false for a producer that is not idempotent and needs no id. `given` is the id of a transaction. */
+  /**
+   * `isWanted` is false for a producer that is not idempotent and needs no id. `given` is the identity that a
+   * transaction provides.
+   */
   constructor(cluster: Cluster, isWanted: boolean, given: ProducerIdentity | null = null) {
     this.#cluster = cluster;
     this.#isWanted = isWanted && given === null;
@@ -40,7 +43,7 @@ export class IdentitySource {
     this.#isWanted = true;
   }
 
-  /** Sends one request to any broker; null when it returned an id. */
+  /** Requests an id from any broker, once. Returns null on success. */
   async ask(transactionTimeoutMs: number): Promise<IdentityFailure | null> {
     try {
       const request = { transactionalId: null, transactionTimeoutMs };

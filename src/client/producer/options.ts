@@ -20,25 +20,27 @@ export interface ProducerOptions {
   /** How long to wait for more records when a batch is not full, in milliseconds. */
   readonly lingerMs: number;
   /**
-   * Whether the records come from independent callers: records of one turn of the event loop are sent together, and
-   * an invalid record does not fail the others.
+   * Whether the records come from independent callers. If so, records of one event loop turn are sent together, and an
+   * invalid record does not fail the others.
    */
   readonly isShared: boolean;
-  /** Whether missing topics are requested in a way that lets brokers create them. */
+  /** Whether metadata requests allow brokers to create missing topics automatically. */
   readonly createsTopics: boolean;
-  /** The most requests in flight to one broker. */
+  /** The maximum number of requests in flight to one broker. */
   readonly maxInFlight: number;
   /** How many bytes of records may be buffered; then {@link Producer.send} returns a promise. */
   readonly bufferBytes: number;
-  /** The most bytes of records in one request, and in one record. */
+  /** The maximum bytes of records in one request. This also limits the size of one record. */
   readonly maxRequestBytes: number;
   /** How long the broker may wait for its replicas, in milliseconds. */
   readonly requestTimeoutMs: number;
-  /** How long after {@link Producer.send} a record may be retried, in milliseconds; then it has failed. */
+  /**
+   * How long a record may be retried after {@link Producer.send}, in milliseconds. After this time the record fails.
+   */
   readonly deliveryTimeoutMs: number;
   /** The first back-off before a batch is sent again, in milliseconds. */
   readonly retryBackoffMs: number;
-  /** The transaction of all records. After the first record that cannot be stored, no more are sent. */
+  /** The transaction that all records belong to. Once a record cannot be stored, no further records are sent. */
   readonly transaction?: Transaction;
   /** Called for every batch that was stored or has failed. */
   readonly onDelivery?: (report: DeliveryReport) => void;

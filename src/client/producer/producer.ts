@@ -80,15 +80,18 @@ export class Producer {
     return this.#bufferedBytes;
   }
 
-  /** Whether {@link send} would take a record for this topic at once, and so copy its bytes before it returns. */
+  /**
+   * Whether {@link send} would accept a record for this topic at once. In that case it copies the record's bytes before
+   * it returns.
+   */
   isReadyFor(topic: string): boolean {
     return this.#topics.has(topic) && this.#bufferedBytes < this.#options.bufferBytes;
   }
 
   /**
-   * Accepts a record. When it returns a promise, the topic must be looked up or the buffer is full: await it before
-   * sending more. It rejects with `BrokerError` or `UnreachableError` when the topic is not available. `callback` and
-   * the delivery reports get the result of the record.
+   * Accepts a record. Returns a promise if the topic must be looked up or the buffer is full; await it before sending
+   * more. The promise rejects with `BrokerError` or `UnreachableError` if the topic is not available. The record's
+   * result goes to `callback` and to the delivery reports.
    */
   send(topic: string, record: ProducerRecord, callback?: RecordCallback): Promise<void> | undefined {
     assert(!this.#closed, "a record is sent before the producer is closed");

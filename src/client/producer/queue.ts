@@ -13,14 +13,14 @@ export interface ProducerIdentity {
 }
 
 const MAX_EPOCH = 32767;
-/** How many batches of a producer a broker recognises when they are sent again. */
+/** The number of recent batches per producer that a broker recognises as duplicates when they are resent. */
 const BATCHES_REMEMBERED = 5;
 
 export interface QueueOptions {
   readonly idempotent: boolean;
   readonly lingerMs: number;
   readonly deliveryTimeoutMs: number;
-  /** Whether brokers send responses (acks is not 0): without them there is no order to keep. */
+  /** Whether brokers send responses (acks is not 0). Without responses there is no order to keep. */
   readonly answered: boolean;
 }
 
@@ -50,8 +50,8 @@ export class PartitionQueue {
   }
 
   /**
-   * When the next batch may be sent, on the monotonic clock; Infinity while only a response can change that. `hurry`
-   * sends batches without waiting for more records.
+   * When the next batch may be sent, on the monotonic clock. Infinity if it must wait for a response. With `hurry`,
+   * batches do not wait for more records.
    */
   dueMs(hurry: boolean): number {
     const head = this.waiting.first();
@@ -67,7 +67,8 @@ export class PartitionQueue {
     const { inFlight } = this;
     if (inFlight.length === 0 || !this.#options.answered) return false;
     if (!this.#options.idempotent || this.#mustRestart || head.attempts > 0) return true;
-    // Some batches may be in flight to a former leader; the next leader must still recognise them when they are resent.
+    // Limits the batches in flight. Some may be going to a former leader, and the next leader must still recognise them
+    // when they are resent.
     if (inFlight.length >= BATCHES_REMEMBERED) return true;
     return inFlight[0]!.attempts > 0;
   }
@@ -78,7 +79,7 @@ export class PartitionQueue {
     return head === undefined ? Infinity : head.createdMs + this.#options.deliveryTimeoutMs;
   }
 
-  /** Whether the epochs of the producer id `identity` are used up, so that it needs a new id. */
+  /** Whether the producer needs a new id, because `identity` has used up its epochs. */
   exhausts(identity: ProducerIdentity | null): boolean {
     return this.#mustRestart && this.#identity?.id === identity?.id && this.#identity?.epoch === MAX_EPOCH;
   }
@@ -104,7 +105,10 @@ export class PartitionQueue {
     if (at >= 0) this.inFlight.splice(at, 1);
   }
 
-  /** Removes a stored batch from the batches in flight: the next batch follows it without a gap. */
+  /**
+   * Removes a stored batch from the batches in flight. The next batch follows it without a gap, so the sequence numbers
+   * need no restart.
+   */
   stored(batch: ProducerBatch): void {
     this.answered(batch);
     this.#mustRestart = false;

@@ -51,7 +51,7 @@ const staleLeaderCodes: ReadonlySet<number> = new Set([
   ErrorCode.REPLICA_NOT_AVAILABLE,
 ]);
 
-/** Errors after which the sequence numbers of a partition restart, when no earlier batch is in flight (KIP-360). */
+/** Errors that make a partition restart its sequence numbers, provided that no earlier batch is in flight (KIP-360). */
 const lostSequenceCodes: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
@@ -192,7 +192,7 @@ export class Sender {
     this.pump();
   }
 
-  /** Sends requests to one broker up to its limit; returns when to continue. */
+  /** Sends requests to one broker, up to its in-flight limit. Returns the time at which to continue. */
   #feed(leaderId: number, queues: readonly PartitionQueue[], nowMs: number): number {
     let leader = this.#leaders.get(leaderId);
     if (leader === undefined) {
@@ -213,7 +213,7 @@ export class Sender {
     return Infinity;
   }
 
-  /** One batch from each queue, as many as fit into a request; these queues move to the end. */
+  /** Takes one batch from each queue until the request is full. The queues that were used move to the end. */
   #takeBatches(queues: readonly PartitionQueue[]): ProducerBatch[] {
     const batches: ProducerBatch[] = [];
     let bytes = 0;
@@ -279,7 +279,7 @@ export class Sender {
 
   #onAnswer(batch: ProducerBatch, answer: BatchAnswer): void {
     const { errorCode } = answer;
-    // An earlier attempt had stored the batch, and its response was lost.
+    // DUPLICATE_SEQUENCE_NUMBER counts as success: an earlier attempt stored the batch, but its response was lost.
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       this.#queueOf(batch).stored(batch);
       this.#events.onDone(batch, null, answer);
@@ -292,7 +292,9 @@ export class Sender {
     this.#onRefusal(batch, error, { retriable: error.retriable || lostSequence, lostSequence, answer });
   }
 
-  /** After a split the halves may be small enough, or only one contains the invalid record. */
+  /**
+   * Whether splitting the batch may help: the halves may be small enough, or only one half contains the invalid record.
+   */
   #mayHelpToSplit(errorCode: number): boolean {
     return errorCode === ErrorCode.MESSAGE_TOO_LARGE ||
       (this.#options.isShared && wrongRecordCodes.has(errorCode));
@@ -315,10 +317,11 @@ export class Sender {
     batch.attempts++;
     batch.mayBeStored = why.lostSequence !== true;
     const isLost = why.lostSequence === true && !queue.hasEarlier(batch);
-    // A transaction has only one epoch, so the sequence numbers cannot restart.
+    // Lost sequence numbers are fatal in a transaction. It has only one epoch, so the sequence numbers cannot restart.
     const isFinal = !why.retriable || (isLost && this.#options.transaction !== undefined);
     if (isFinal || this.#closed) return this.#fail(queue, batch, error, why.answer);
-    // After a failed batch every later one is out of order; that alone does not mean that sequence numbers are lost.
+    // An out-of-order error alone does not mean that sequence numbers are lost, because every batch after a failed
+    // batch gets this error.
     if (isLost) queue.restartSequences();
     const { retryBackoffMs } = this.#options;
     queue.notBeforeMs = this.#nowMs() +
@@ -336,7 +339,7 @@ export class Sender {
     const queue = this.#queueOf(batch);
     queue.answered(batch);
     const halves = batch.split(this.#options.compression);
-    // Retried batches are sent one by one, so nothing comes between the halves.
+    // Marks the halves as retries. Retried batches are sent one by one, so no other batch comes between the halves.
     for (const half of halves) half.attempts = Math.max(half.attempts, 1);
     this.#events.onSplit(batch, halves);
     this.#putBack(queue, halves);
@@ -345,7 +348,7 @@ export class Sender {
   #fail(queue: PartitionQueue, batch: ProducerBatch, error: Error, answer: BatchAnswer = unanswered): void {
     const { transaction } = this.#options;
     if (transaction !== undefined) transaction.failure ??= error;
-    // These sequence numbers will be missing at the broker.
+    // Restarts the sequence numbers, because the broker will never receive those of the failed batch.
     if (batch.sequence !== null) queue.restartSequences();
     this.#events.onDone(batch, error, answer);
   }

@@ -4,7 +4,7 @@ import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
 import type { ProducerRecord } from "../producer/options.ts";
 
-/** The record with a due time in milliseconds since 1970, which replaces an earlier one. */
+/** Returns the record with a due time, in Unix milliseconds. Any existing due time is replaced. */
 export function dueAt(record: ProducerRecord, dueMs: number): ProducerRecord {
   const others = record.headers?.filter(({ key }) => key !== DELIVER_AT_HEADER) ?? [];
   const value = encodeUtf8(String(Math.ceil(dueMs)));

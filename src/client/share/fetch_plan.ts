@@ -1,6 +1,6 @@
 /**
  * Divides the free slots of a worker among its brokers. A fetch reserves its slots until the response arrives, and
- * delays the acknowledgements behind it. So only an idle worker lets a broker wait long.
+ * delays the acknowledgements behind it. For this reason, only an idle worker sends fetches with a long wait.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -15,7 +15,7 @@ const LONG_WAIT_MS = 500;
 const TURN_WAIT_MS = 50;
 /** The interval of fetches from a broker without records, while another broker has records. */
 const PROBE_INTERVAL_MS = 100;
-/** The part of a job's running time by which its acknowledgement may be delayed. */
+/** An acknowledgement may be delayed by this fraction of its job's running time. */
 const ACKNOWLEDGEMENT_DELAY = 0.25;
 
 /** When a session may fetch again, on the monotonic clock. `all` are the sessions that have partitions. */

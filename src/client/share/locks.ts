@@ -4,7 +4,10 @@ import type { KafkaRecord } from "../../records/record.ts";
 import { FetchedRecords } from "../consumer/fetched.ts";
 import type { TopicPartition } from "../leaders.ts";
 
-/** With Kafka's numbers. A gap is an acquired offset without a record, such as a transaction marker. */
+/**
+ * The acknowledgement types, with Kafka's numbers. A gap is an acquired offset without a record, such as a transaction
+ * marker.
+ */
 const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
 export interface SharePlace extends TopicPartition {
@@ -76,7 +79,7 @@ export function acquiredIn(
 }
 
 /**
- * The topics of a request that lists `places` and carries `acknowledgements`; adjacent equal acknowledgements become
+ * Builds the topics of a request from `places` and `acknowledgements`. Adjacent equal acknowledgements are merged into
  * one range.
  */
 export function shareTopics(

@@ -14,7 +14,10 @@ const OFFSET_RESET = "share.auto.offset.reset";
 export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
 const DELIVERY_LIMIT = "share.delivery.count.limit";
 const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
-/** Configs that are set on a group that has no value of its own, if the brokers support them. */
+/**
+ * Default configs for a queue's group. Each is set only if the group has no value of its own and the brokers support
+ * it.
+ */
 const QUEUE_CONFIGS: ReadonlyMap<string, string> = new Map([
   [OFFSET_RESET, "earliest"],
   [DELAYED_DELIVERY, "true"],
@@ -40,7 +43,7 @@ export class Queue {
     this.#coordinator = new CoordinatorClient(cluster, groupId, { shared: true });
   }
 
-  /** Makes a new group begin with the backlog and wait for due times, unless its configs say otherwise. */
+  /** Configures a new group to start with the backlog and to respect due times, unless its configs say otherwise. */
   async prepare(): Promise<void> {
     const resource = { type: ResourceType.GROUP, name: this.#groupId };
     let isChosen = false;
@@ -87,14 +90,14 @@ export class Queue {
       const reason = `broker ${brokerId} did not get the configs within ${CONFIG_WAIT_MS} ms`;
       throw new BrokerError(`configure group "${this.#groupId}"`, ErrorCode.REQUEST_TIMED_OUT, reason);
     } catch (error) {
-      // A broker that is down reads the configs before it serves again.
+      // Connection errors are ignored, because a broker that is down reads the configs before it serves again.
       if (!isConnectionError(error)) throw error;
     }
   }
 
   /**
-   * For a user who may not change configs. This needs only the permissions of a worker, but the group must have no
-   * members.
+   * A fallback for a user who may not change configs. It needs only the permissions of a worker, but the group must
+   * have no members.
    */
   async #storeStartOffsets(): Promise<void> {
     const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);

@@ -51,7 +51,7 @@ const CLOSE_EPOCH = -1;
 const LEAST_VERSION = 2;
 const RECORD_LIMIT_MODE = 1;
 const MAX_BYTES = 16_777_216;
-/** The part of a lock's duration after which it is renewed. */
+/** A lock is renewed after this fraction of its duration. */
 const RENEWED_AFTER = 1 / 3;
 const CLOSE_TIMEOUT_MS = 2_000;
 
@@ -102,7 +102,8 @@ export class ShareSession {
     const lock = this.#locks.get(delivery);
     const { offset } = delivery;
     this.#locks.delete(delivery);
-    // The broker would reject this acknowledgement, together with the other acknowledgements of the partition.
+    // Drops the acknowledgement if its lock is lost or expired. The broker would reject it, together with the
+    // partition's other acknowledgements.
     if (lock === undefined || lock.expiresMs < this.#nowMs()) {
       return this.#cluster.options.logger.warn("lost the lock on a record, which may be delivered again", {
         reason: `${keyOf(delivery)} at offset ${offset}`,
@@ -119,7 +120,8 @@ export class ShareSession {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
-      // If a fetch listed a partition for an acknowledgement, that partition would be added to the session.
+      // A fetch can carry acknowledgements only for wanted partitions, because listing a partition adds it to the
+      // session.
       const fitsFetch = limits !== null &&
         this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();
@@ -142,7 +144,7 @@ export class ShareSession {
   async close(): Promise<void> {
     if (this.#epoch !== OPEN_EPOCH) {
       const request = { ...this.#header(), shareSessionEpoch: CLOSE_EPOCH, topics: [] };
-      // Closing the connection has the same effect, only later.
+      // Errors are ignored, because closing the connection also ends the session, only later.
       await this.#connection?.send(shareAcknowledge, request, { timeoutMs: CLOSE_TIMEOUT_MS }).catch(
         () => {},
       );

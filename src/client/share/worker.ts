@@ -26,7 +26,10 @@ export interface WorkerOptions {
   readonly groupId?: string | undefined;
   /** How many jobs may run at once. */
   readonly parallel: number;
-  /** Whether the worker stops when every record is finished. Otherwise it lets the brokers create a missing topic. */
+  /**
+   * Whether the worker stops when every record is finished. A worker that does not stop also lets the brokers create a
+   * missing topic.
+   */
   readonly stopsWhenEmpty: boolean;
   /** The worker acquires no records before this promise resolves. It must not reject. */
   readonly ready?: Promise<void> | undefined;
@@ -42,7 +45,7 @@ const LOOKUP_PAUSE_MS = 200;
 const EMPTY_CHECK_PAUSE_MS = 200;
 /** How long a worker is idle before it calls `onWaiting`. */
 const WAITING_TOLD_AFTER_MS = 3_000;
-/** How long to wait for brokers that are down, for a worker that stops when the queue is empty. */
+/** How long a worker with `stopsWhenEmpty` waits for brokers that are down. */
 const OUTAGE_TIMEOUT_MS = 60_000;
 /** The clocks of the leader and the worker may differ by this much. */
 const CLOCK_SKEW_MS = 1_000;
@@ -96,8 +99,8 @@ export class ShareWorker {
   }
 
   /**
-   * Works until {@link stop}, and resolves when the last job is acknowledged. Rejects with the error of the handler,
-   * with `BrokerError` for a final refusal, and with `UnreachableError` when no broker answers at the start.
+   * Runs until {@link stop}, and resolves when the last job is acknowledged. Rejects with the handler's error, with
+   * `BrokerError` for a permanent error, and with `UnreachableError` if no broker responds at the start.
    */
   async run(): Promise<void> {
     const { topic, stopsWhenEmpty } = this.#options;
@@ -268,7 +271,8 @@ export class ShareWorker {
 
   async #stopIfEmpty(): Promise<number> {
     const sessions = [...this.#sessions.values()].filter(({ wanted }) => wanted.size > 0);
-    // Only a member with partitions knows that the group accepts it.
+    // The worker must have partitions to count as idle, because only an assignment shows that the group accepts the
+    // member.
     const isIdle = this.#assigned.length > 0 && this.#running === 0 &&
       (!this.#mayAcquire || sessions.every(({ isDry }) => isDry));
     try {

@@ -1,8 +1,8 @@
 /**
- * A transaction of a producer (KIP-98): partitions are added at its coordinator before the first write, and at the
- * end all records are committed or aborted. Later records belong to the next transaction, until another producer
- * takes over the id. In the second protocol (KIP-890) the brokers add the partitions, and each transaction has an epoch
- * of its own, so that a late batch cannot become part of the next one.
+ * A transaction of a producer (KIP-98). Partitions are added at its coordinator before the first write, and at the end
+ * all records are committed or aborted. Later records belong to the next transaction, until another producer takes over
+ * the id. In transaction protocol 2 (KIP-890), the brokers add the partitions. Each transaction then has its own epoch,
+ * so a late batch cannot become part of the next transaction.
  */
 
 import { asError } from "../../core/errors.ts";
@@ -31,8 +31,8 @@ const LAST_VERSION = { addPartitions: 3, addOffsets: 3, end: 4 } as const;
 /** The version of EndTxn in the second protocol. */
 const END_VERSION = 5;
 /**
- * A producer has already found the leader of each partition that it adds, so the coordinator will learn about a new
- * topic soon.
+ * These errors are retried. The producer has already found the leader of each partition that it adds, so the
+ * coordinator will learn about a new topic soon.
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 /** Errors that are only consequences of other errors, the least informative first. */
@@ -114,8 +114,8 @@ export class Transaction {
   }
 
   /**
-   * Commits offsets of a consumer group with the transaction (KIP-447). Throws {@link BrokerError}, such as with
-   * ILLEGAL_GENERATION when the group has rebalanced; then the transaction can only be aborted.
+   * Commits offsets of a consumer group with the transaction (KIP-447). Throws {@link BrokerError}, for example
+   * ILLEGAL_GENERATION if the group has rebalanced. After an error, the transaction can only be aborted.
    */
   async commitOffsets(committer: Committer, offsets: readonly OffsetToCommit[]): Promise<void> {
     if (offsets.length === 0) return;
@@ -151,7 +151,10 @@ export class Transaction {
     await this.#end(true);
   }
 
-  /** Aborts the transaction. Throws {@link BrokerError}; the coordinator then aborts it after its timeout. */
+  /**
+   * Aborts the transaction. Throws {@link BrokerError} on failure; the coordinator then aborts the transaction when it
+   * times out.
+   */
   async abort(): Promise<void> {
     await this.#end(false);
   }
@@ -174,8 +177,8 @@ export class Transaction {
 }
 
 /**
- * The error for the partitions, or NONE. The error of a forbidden partition takes precedence over the errors of the
- * partitions that failed with it.
+ * The error for the partitions, or NONE. An authorization error for one partition takes precedence over the errors of
+ * the partitions that failed because of it.
  */
 function reasonIn({ resultsByTopicV3AndBelow = [] }: Decoded<typeof addPartitionsToTxn.response>): number {
   const codes = new Set(

@@ -19,7 +19,10 @@ import { askForTransaction } from "./transactional_id.ts";
  * (KIP-890).
  */
 const VERSIONS = { 1: 4, 2: 5 } as const;
-/** The group's coordinator may learn about a new topic later than the member that reads it. */
+/**
+ * These errors are retried, because the group's coordinator may learn about a new topic later than the member that
+ * reads it.
+ */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 
 /** The transaction that offsets are committed with. */

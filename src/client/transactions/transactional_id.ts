@@ -19,8 +19,8 @@ export interface TransactionOptions {
    */
   readonly timeoutMs: number;
   /**
-   * The previous identity of this producer: the producer is fenced if another producer has taken over since then
-   * (KIP-360).
+   * The previous identity of this producer. If another producer has taken over the id since then, this producer is
+   * fenced (KIP-360).
    */
   readonly previous?: ProducerIdentity | undefined;
   /** The version of the transaction protocol: 1 by default; 2 needs `transaction.version` 2 (KIP-890). */
@@ -60,7 +60,10 @@ export async function takeTransactionalId(
   }
 }
 
-/** The longest timeout that a broker allows, or half of the rejected timeout when this user may not read the config. */
+/**
+ * Returns the longest timeout that a broker allows. If this user may not read that config, returns half of the rejected
+ * timeout.
+ */
 async function shorterTimeoutMs(cluster: Cluster, brokerId: number, refusedMs: number): Promise<number> {
   const told = await brokerConfigValue(cluster, brokerId, "transaction.max.timeout.ms").catch(() => null);
   const maxMs = Number(told);

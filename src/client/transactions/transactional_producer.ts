@@ -73,8 +73,8 @@ export class TransactionalProducer {
   }
 
   /**
-   * Resolves when the transaction is committed. Throws the first error, after which the caller must {@link abort}. With
-   * an `UnreachableError`, because no coordinator answered, the transaction may still be committed.
+   * Resolves when the transaction is committed. Throws the first error, after which the caller must {@link abort}. An
+   * `UnreachableError` means that no coordinator responded, so the transaction may still be committed.
    */
   async commit(): Promise<void> {
     assert(this.#isOpen, "a transaction begins before it is committed");
@@ -103,8 +103,8 @@ export class TransactionalProducer {
   }
 
   /**
-   * Aborts an open transaction, and stops. Never rejects: if no coordinator responds, the next producer with this id,
-   * or the timeout, ends the transaction.
+   * Aborts an open transaction, and stops. Never rejects. If no coordinator responds, the transaction ends when it
+   * times out or when the next producer takes this id.
    */
   async close(): Promise<void> {
     const isOpen = this.#isOpen;
@@ -114,7 +114,8 @@ export class TransactionalProducer {
   }
 
   async #end(): Promise<void> {
-    // No more batches are sent, and none in flight may arrive after the end of the transaction.
+    // Stops sending batches and waits for those in flight, because no batch may arrive after the end of the
+    // transaction.
     this.#transaction.failure ??= new Error("the transaction is aborted");
     await this.#producer.flush();
     this.#producer.abort();

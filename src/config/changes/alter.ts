@@ -47,8 +47,8 @@ export function validateTopicSettings(settings: RequestedSettings): string | nul
 }
 
 /**
- * The error in a group's own configs, or null. `bound` returns the limits of brokers for all groups, by names such as
- * `group.consumer.max.session.timeout.ms`, and null for unknown names.
+ * Validates a group's own configs. Returns the error, or null. `bound` looks up a broker's limit for all groups by a
+ * name such as `group.consumer.max.session.timeout.ms`, and returns null for unknown names.
  */
 export function validateGroupSettings(settings: RequestedSettings, bound: Bound): string | null {
   return firstProblem(groupTable, "group", settings) ?? boundsProblem(settings, bound) ??
@@ -97,8 +97,8 @@ export function validateClientMetricsSettings(settings: RequestedSettings): stri
 }
 
 /**
- * Whether Kafka treats the whole request as invalid, and not only a config, for these configs of a client metrics
- * subscription. It does so for unknown names and for numbers out of range.
+ * Whether these configs of a client metrics subscription make Kafka reject the whole request as invalid, instead of
+ * only a config. Kafka does so for unknown names and for numbers out of range.
  */
 export function isInvalidSubscription(settings: RequestedSettings): boolean {
   return [...settings].some(([name, text]) => {
@@ -124,8 +124,8 @@ function listed(names: readonly string[]): string {
 }
 
 /**
- * The error in dynamic configs of one broker, or (`scope` "cluster") of all brokers, or null. As in Kafka, unknown
- * names are allowed, because they may belong to a plugin.
+ * Validates the dynamic configs of one broker, or of all brokers if `scope` is "cluster". Returns the error, or null.
+ * As in Kafka, unknown names are allowed, because they may belong to a plugin.
  */
 export function validateBrokerSettings(
   settings: RequestedSettings,
@@ -201,8 +201,8 @@ function alteredList(definition: Definition, current: string | undefined, change
 }
 
 /**
- * Applies the changes of IncrementalAlterConfigs to a resource's own settings. The result still needs the validate
- * function of its kind.
+ * Applies the changes of IncrementalAlterConfigs to a resource's own settings. The caller must still check the result
+ * with the validate function for that kind of resource.
  */
 export function applyChanges(
   kind: ResourceKind,

@@ -43,7 +43,10 @@ const typeNumbers: Readonly<Record<ConfigType, number>> = {
   password: 9,
 };
 
-/** One name and value that a config has or could have had, in order of precedence. */
+/**
+ * A synonym of a config: a name and a value that the config has or could have had. Synonyms are listed in order of
+ * precedence.
+ */
 export interface ConfigSynonym {
   readonly name: string;
   readonly value: string | null;
@@ -65,7 +68,8 @@ export interface ConfigRow {
 }
 
 /**
- * The part of a row that comes from the table. A config that is not in the table could be anything, so it is hidden.
+ * Builds the part of a row that comes from the table. The value of a config that is not in the table is hidden, because
+ * it could be sensitive.
  */
 function describe(name: string, definition: Definition | undefined, value: string | null) {
   const isSensitive = definition === undefined || definition.type === "password";
@@ -86,8 +90,8 @@ function documentationOf(definition: Definition): string {
 }
 
 /**
- * The names by which a broker config can be set, in layers from the highest precedence; names with lower precedence
- * than `name` follow it.
+ * Lists the synonyms of a broker config, layer by layer, highest precedence first. Names with lower precedence than
+ * `name` come after `name`.
  */
 function brokerSynonyms(config: BrokerConfig, name: string): ConfigSynonym[] {
   const base = baseName(name);
@@ -135,7 +139,9 @@ function brokerRow(config: BrokerConfig, name: string): ConfigRow {
   };
 }
 
-/** All configs of a broker or controller; internal ones and those of single listeners only when set. */
+/**
+ * All configs of a broker or controller. Internal configs and per-listener configs are included only when they are set.
+ */
 export function describeBroker(config: BrokerConfig): ConfigRow[] {
   const table: Table = brokerTable;
   const names = new Set(Object.keys(table).filter((name) => !table[name]?.internal));

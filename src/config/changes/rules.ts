@@ -35,7 +35,7 @@ export function shareOffsetReset(value: ConfigValue): string | null {
 export const SECURITY_PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"] as const;
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
 
-/** `text` as a security protocol, in upper or lower case; undefined when it is none. */
+/** Parses `text` as a security protocol, ignoring case. Returns undefined for an unknown protocol. */
 export function securityProtocolNamed(text: string): SecurityProtocol | undefined {
   const name = text.trim().toUpperCase();
   return SECURITY_PROTOCOLS.find((protocol) => protocol === name);
@@ -85,7 +85,7 @@ export function noneEmpty(value: ConfigValue): string | null {
   return elements.length > 0 && !elements.includes("") ? null : "expected one or more comma-separated values";
 }
 
-/** With 0 nobody could connect, not even to change it back. */
+/** Rejects 0: no client could connect, not even to change the value back. */
 export function atLeastOne(value: ConfigValue): string | null {
   return value === 0 ? "expected at least 1; otherwise no client could connect" : null;
 }
@@ -122,10 +122,10 @@ export function containerUrl(value: ConfigValue): string | null {
     : "expected https://HOST/PATH, or http:// with a loopback address, 169.254.170.2 or 169.254.170.23";
 }
 
-/** A higher number of brokers on one machine is a mistake. */
+/** The limit on brokers on one machine. A higher value is assumed to be a mistake. */
 const MAX_CORES = 1_024;
 
-/** A number of brokers, or one for each processor. */
+/** Validates the number of brokers: a number, or `all` for one broker per processor. */
 export function coreCount(value: ConfigValue): string | null {
   const count = /^\d{1,4}$/.test(String(value)) ? Number(value) : 0;
   if (value === "all" || (count >= 1 && count <= MAX_CORES)) return null;

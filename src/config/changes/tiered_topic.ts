@@ -50,7 +50,10 @@ function excess(topic: TopicConfig, unit: Unit): string | null {
   return `Invalid value ${value} for configuration ${local}: ${reason}`;
 }
 
-/** The copy lag must not exceed local retention, or segments would have to stay on the disk longer. */
+/**
+ * The copy lag must not exceed local retention. Otherwise segments would have to stay on the disk longer than local
+ * retention allows.
+ */
 function lag(topic: TopicConfig, unit: Unit): string | null {
   const [name, local] = [`remote.copy.lag.${unit}`, `local.retention.${unit}`] as const;
   const value = topic[name];

@@ -7,7 +7,7 @@ const prefixed = /^listener\.name\.[^.]+\.(.+)$/;
 const mechanism = /^(?:gssapi|plain|scram-sha-256|scram-sha-512|oauthbearer)\.(.+)$/;
 const keyPair = /^(rsm\.config\.encryption\.key\.pairs)\.[^.]+\.((?:public|private)\.key\.file)$/;
 
-/** The name without the prefix for a listener and SASL mechanism; the id of a key pair is replaced by ID. */
+/** Removes the listener and SASL mechanism prefix from a config name. Replaces the id of a key pair with ID. */
 export function baseName(name: string): string {
   if (name.startsWith("rsm.")) return name.replace(keyPair, "$1.ID.$2");
   const rest = prefixed.exec(name)?.[1];

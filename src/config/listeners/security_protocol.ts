@@ -15,8 +15,8 @@ export function mappedProtocol(config: BrokerConfig, name: string): SecurityProt
 }
 
 /**
- * The protocol of the listener `name`: from the map, or else the protocol with the same name. Other listeners use
- * PLAINTEXT, as Kafka's CONTROLLER does without an entry in the map.
+ * The protocol of the listener `name`: its entry in the map, or else the protocol with the same name. All other
+ * listeners use PLAINTEXT, like Kafka's CONTROLLER listener when it has no entry in the map.
  */
 export function securityProtocolOf(config: BrokerConfig, name: string): SecurityProtocol {
   return mappedProtocol(config, name) ?? securityProtocolNamed(name) ?? "PLAINTEXT";

@@ -1,11 +1,11 @@
-/** A config file, whatever its name: Kafka's own format or YAML, in the encodings that editors save. */
+/** Reads a config file with any file name, in Kafka's format or YAML, and in the encodings that editors use. */
 
 import { UsageError } from "../../core/errors.ts";
 import { latin1Of, textOfFile } from "../../core/text/text_file.ts";
 import { parseProperties } from "./properties_file.ts";
 import { parseYamlConfig } from "./yaml_file.ts";
 
-/** A file as it was found. */
+/** The name and raw content of a config file. */
 export interface ConfigFile {
   readonly name: string;
   readonly content: Uint8Array | string;
@@ -19,7 +19,7 @@ export interface ConfigFileEntries {
 
 /** A line that occurs only in a .properties file: `name=value` at the top level. */
 const assignment = /^[A-Za-z][\w.-]*[ \t]*=/m;
-/** A line that only YAML has: a name that ends with a colon and a space, or a marker. */
+/** Matches a line that can only be YAML: a name followed by a colon and a space, or a YAML marker. */
 const yamlLine = /^(---|\{|[A-Za-z"'][\w.\-"']*:([ \t]|$))/m;
 
 /** Reads a config file. Throws {@link UsageError} with the file name when it is not a valid config file. */
@@ -33,7 +33,8 @@ export async function readConfigFile({ name, content }: ConfigFile): Promise<Con
     }
     text = single;
   }
-  // A carriage return alone ends a line in both formats, and the YAML parser does not know that.
+  // Normalizes line endings. A single carriage return ends a line in both formats, but the YAML parser does not
+  // recognize it.
   text = text.replace(/\r\n?/g, "\n");
   if (assignment.test(text) || (isNamedKafkas && !yamlLine.test(text))) {
     return { isKafkas: true, entries: parseProperties(text) };

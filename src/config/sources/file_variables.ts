@@ -54,7 +54,7 @@ export function withVariables(
       (whole, provider: string, path: string | undefined, key: string) => {
         const setting = providers.get(provider);
         if (setting === undefined) return whole;
-        // Nothing is read for settings without effect.
+        // Variables are not resolved in settings that have no effect.
         if (definitionIn(brokerTable, baseName(name))?.acts !== true) return whole;
         const className = (entries.get(setting) ?? "").trim();
         const valueOf = classes.get(className);

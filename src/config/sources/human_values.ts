@@ -75,7 +75,7 @@ export function parseHumanValue(name: string, definition: Definition, text: stri
   return { ok: false, problem: `${name}: ${shown} is not allowed; ${wrong}` };
 }
 
-/** A value as brokers take it: `7d` is `604800000`. Throws {@link UsageError}. */
+/** Converts a value to the plain form that brokers accept: `7d` becomes `604800000`. Throws {@link UsageError}. */
 export function plainValue(name: string, definition: Definition, text: string): string {
   const parsed = parseHumanValue(name, definition, text);
   if (!parsed.ok) throw new UsageError(parsed.problem);

@@ -13,7 +13,9 @@ const files: Readonly<Record<string, { readonly path?: string; readonly content?
   KAFKA_SSL_TRUSTSTORE_CREDENTIALS: { content: "KAFKA_SSL_TRUSTSTORE_PASSWORD" },
 };
 
-/** The environment with the content of the files instead of their names. Throws the errors of `readFile`. */
+/**
+ * Returns the environment with each secret file name replaced by the file's content. Throws the errors of `readFile`.
+ */
 export function withImageSecrets(
   environment: Readonly<Record<string, string | undefined>>,
   disk: { readFile(path: string): Uint8Array },

@@ -57,7 +57,7 @@ export function imageSettings(
       taken.push(variable);
     } else if (!forTheImage.test(variable) && !serviceVariable.test(variable)) unknown.push(variable);
   }
-  // On its own this variable may belong to any program.
+  // CLUSTER_ID counts only together with other variables of the images. On its own it may belong to any program.
   const idVariable = clusterIdVariables.find((variable) => environment[variable]);
   if (idVariable !== undefined && (taken.length > 0 || idVariable !== "CLUSTER_ID")) {
     entries.push(["cluster.id", environment[idVariable]!]);

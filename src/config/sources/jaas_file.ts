@@ -55,8 +55,8 @@ function saslListeners(config: BrokerConfig): string[] {
 }
 
 /**
- * The settings for the listeners of `config`: from the section `LISTENER.KafkaServer`, or else `KafkaServer`. As in
- * Kafka, a `sasl.jaas.config` overrides the file. Unusable entries become warnings.
+ * Reads the JAAS settings for the listeners of `config` from the section `LISTENER.KafkaServer`, or else `KafkaServer`.
+ * As in Kafka, a `sasl.jaas.config` overrides the file. Unusable entries cause warnings.
  */
 export function jaasFileSettings(
   options: string,

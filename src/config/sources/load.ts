@@ -125,7 +125,7 @@ class Layers {
     this.add("environment", unset, "refuse");
   }
 
-  /** A config that enables remote storage in Kafka's way must not end up running without remote storage. */
+  /** If the config enables remote storage with Kafka's setting, the node must not run without remote storage. */
   checkRemoteStorage(): void {
     const name = "remote.log.storage.system.enable";
     if (this.settings.get(name)?.text !== "true" || this.settings.has("remote.storage.url")) return;
@@ -145,7 +145,8 @@ class Layers {
     }
     if (added.has("node.id")) this.settings.delete("broker.id");
     if (added.has("broker.id")) this.settings.delete("node.id");
-    // The default value names the default listeners, and does not fit other listeners.
+    // The default of `advertised.listeners` refers to the default listeners, so it does not apply when `listeners` is
+    // set.
     const advertised = this.settings.get("advertised.listeners");
     if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
       this.settings.delete("advertised.listeners");
@@ -218,7 +219,10 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   return { config: new BrokerConfig(layers.settings), warnings: layers.warnings, notes };
 }
 
-/** A password may contain quotes, and so may the name of a directory in which an earlier start has stored data. */
+/**
+ * Quotes may be intended in two cases: in a password, and in the name of a directory that already holds data from an
+ * earlier start.
+ */
 function mayHaveQuotes({ readFile }: ConfigSources) {
   const hasData = (directory: string) => {
     try {
@@ -233,7 +237,10 @@ function mayHaveQuotes({ readFile }: ConfigSources) {
       : definitionIn(brokerTable, baseName(name))?.type === "password";
 }
 
-/** Such a broker had its metadata in ZooKeeper. Without that metadata the node would start a new, empty cluster. */
+/**
+ * Rejects the config of a broker that kept its metadata in ZooKeeper. Without that metadata the node would start a new,
+ * empty cluster.
+ */
 function refuseZooKeeper(file: string, entries: ReadonlyMap<string, string>): void {
   if (!entries.has("zookeeper.connect") || entries.has("process.roles")) return;
   throw new UsageError(

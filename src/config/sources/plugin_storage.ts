@@ -1,6 +1,6 @@
 /**
- * Derives the location of the objects of Aiven's Kafka plugin from the plugin's configs. A broker that takes over the
- * config file of a Kafka with this plugin finds the objects without further settings.
+ * Reads the configs of Aiven's Kafka plugin to find where the plugin stores its objects. A broker that reuses the
+ * config file of a Kafka with this plugin then needs no further settings.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -22,7 +22,7 @@ const renamed: Readonly<Record<string, BrokerConfigName>> = {
 /** The plugin's configs that form the storage URL here. */
 const places = ["storage.s3.bucket.name", "storage.root", "key.prefix", "storage.backend.class"];
 
-/** Whether a config of the plugin says where its objects are. */
+/** Whether `name` is one of the plugin's configs that set the location of its objects. */
 export function isPluginStorage(name: string): boolean {
   const own = name.slice(PREFIX.length);
   return name.startsWith(PREFIX) && (own in renamed || places.includes(own));

@@ -35,12 +35,14 @@ function refuseRepeated(names: readonly string[]): void {
   }
 }
 
-/** The names and values of a YAML config file. Throws {@link UsageError} when it is not one. */
+/**
+ * Parses a YAML config file into names and values. Throws {@link UsageError} if the text is not a valid config file.
+ */
 export async function parseYamlConfig(text: string): Promise<Map<string, string>> {
   const { parseDocument, visit } = await import("yaml");
   let root: unknown;
   try {
-    // The parser's own check for duplicate keys compares each key with all others.
+    // The parser's check for duplicate keys is disabled, because it compares each key with all others.
     const document = parseDocument(text, { intAsBigInt: true, uniqueKeys: false });
     const [problem] = document.errors;
     if (problem !== undefined) throw problem;

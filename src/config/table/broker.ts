@@ -61,8 +61,8 @@ export const brokerTable = {
 export type BrokerConfigName = keyof typeof brokerTable;
 
 /**
- * The row of a topic or group config that inherits the value of a broker config unless it is set. It equals the
- * broker's row, except for `differences`.
+ * Builds the row of a topic or group config whose default is the value of a broker config. The row is a copy of the
+ * broker's row, with `differences` applied.
  */
 export function follows<Name extends BrokerConfigName>(
   broker: Name,

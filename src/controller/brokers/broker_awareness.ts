@@ -1,6 +1,6 @@
 /**
- * Waits until the live brokers have a committed change. A client that has created a topic next requests it from any
- * broker, and a broker that does not know the topic yet would respond that it does not exist.
+ * Waits until the live brokers have received a committed change. A client that has created a topic may request it from
+ * any broker next. A broker without the change would respond that the topic does not exist.
  */
 
 import type { ControllerContext } from "../context.ts";

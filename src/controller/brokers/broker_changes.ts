@@ -8,7 +8,7 @@ import { directoryOf, isDirectoryIn } from "../../metadata/directories.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
 import { cancelReassignment } from "../partitions/reassignment.ts";
 
-/** A change of a broker, as far as it affects partitions. */
+/** The effects of a broker change on partitions. */
 interface BrokerEvent {
   /** The broker leaves every ISR and leads nothing. */
   readonly removed?: NodeId;
@@ -56,8 +56,8 @@ export function beginControlledShutdown(view: ClusterView, broker: BrokerImage):
 
 /**
  * A stopping broker hands over the partitions that no longer need it. It stays in the ISR until it is fenced, and
- * fencing waits until the new leaders have sent a heartbeat: a new leader may just have lost power, and then only the
- * stopping broker has all records. Kafka removes the broker from the ISR at once, and loses these records.
+ * fencing waits for a heartbeat from each new leader. The reason: a new leader may just have lost power, and then only
+ * the stopping broker has all records. Kafka removes the broker from the ISR at once, and loses these records.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -99,8 +99,8 @@ export interface Successor {
 }
 
 /**
- * A new process of the broker registers: its previous process no longer leads or follows. Replicas in a directory
- * that is missing now count as lost, however the previous process ended.
+ * Handles the registration of a broker's new process: the previous process stops being a leader or follower. Replicas
+ * in a directory that is now missing count as lost, no matter how the previous process ended.
  */
 export function replaceIncarnation(
   view: ClusterView,
@@ -152,7 +152,9 @@ export function leaveFullDirectories(view: ClusterView, { id }: BrokerImage): Me
   );
 }
 
-/** Another replica in sync with a healthy disk takes over partitions on a slow disk. The ISR does not change. */
+/**
+ * Moves the leadership of partitions on a slow disk to an in-sync replica with a healthy disk. The ISR does not change.
+ */
 export function handOverSlow(
   view: ClusterView,
   { id }: BrokerImage,

@@ -1,6 +1,6 @@
 /**
- * Which registered brokers are alive, as the active controller sees it (KIP-631). Each new active controller starts
- * without this state. Pure: the caller supplies monotonic times in milliseconds.
+ * Tracks which registered brokers are alive, as seen by the active controller (KIP-631). A newly active controller
+ * starts with an empty state. Pure: the caller supplies monotonic times in milliseconds.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -28,7 +28,9 @@ interface Session {
 export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
-  /** The end of the log when leadership was moved away from the broker; -1 when it is not stopping. */
+  /**
+   * The log end offset at the time when the broker's leaderships were moved away; -1 when the broker is not stopping.
+   */
   readonly shutdownOffset: number;
 }
 
@@ -132,8 +134,8 @@ export class BrokerHeartbeats {
   }
 
   /**
-   * Whether every other unfenced broker has sent a request to this controller. A broker that has not may have been dead
-   * for a long time.
+   * Whether every other unfenced broker has sent a request to this controller. A broker that has sent none may have
+   * died long ago.
    */
   hasHeardOthers(id: NodeId): boolean {
     return this.#others(id).every(({ isSeen }) => isSeen);

@@ -15,8 +15,8 @@ import type { ControllerContext } from "../context.ts";
 /** The timeout of a connection attempt. */
 const TIMEOUT_MS = 1_000;
 /**
- * An ending process closes its sockets one by one, perhaps the listening ones last, so the probe repeats after these
- * pauses.
+ * The pauses between repeated probes. One probe is not enough: an exiting process closes its sockets one by one, and
+ * may close its listening sockets last.
  */
 const PROBE_PAUSES_MS = [0, 20, 80, 250, 1_000];
 const MAX_PROBES = 16;
@@ -79,9 +79,9 @@ export class BrokerProbes {
   }
 
   /**
-   * Whether a connected broker gives way to a rival process that has its address and its directories. It does when its
-   * connection closes, or when it misses heartbeats while the rival waits. If the network fails as well, the controller
-   * may not see the connection close.
+   * Whether a connected broker may be replaced by a rival process with the same address and directories. True when the
+   * broker's connection closes, or when the broker misses heartbeats while the rival waits. The second check is needed
+   * because the controller may not see the connection close if the network also fails.
    */
   async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;

@@ -41,7 +41,8 @@ export class SessionWatch {
     const { heartbeats, platform: { clock } } = this.#controller;
     const nowMs = clock.monotonicMs();
     const lateMs = nowMs - this.#dueMs;
-    // While this process was paused (a sleeping laptop), no heartbeat could arrive.
+    // Does not count the time during which this process was paused (a sleeping laptop), because no heartbeat could
+    // arrive then.
     if (lateMs > this.#sessionTimeoutMs / CHECKS_PER_SESSION) heartbeats.forgive(lateMs, nowMs);
     // A late heartbeat may mean that the process has ended; a probe finds out before the session times out.
     for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.suspect(id);

@@ -1,8 +1,9 @@
 /**
- * Fences brokers that have vanished: machines without power or network, or with a frozen process, whose connections
- * stay open in silence. Kafka waits for their session timeout, nine seconds by default. Here most of the other nodes
- * report that they cannot reach a broker. If the active controller has no sign of it either, it fences the broker at
- * once. Every live broker fetches metadata at least twice a second, so its silence is soon noticed.
+ * Fences brokers that have vanished: the machine has lost power or network, or the process is frozen, so its
+ * connections stay open but silent. Kafka waits for the session timeout, nine seconds by default. Here, most of the
+ * other nodes report that they cannot reach the broker. If the active controller receives nothing from the broker
+ * either, it fences the broker at once. Every live broker fetches metadata at least twice a second, so silence is
+ * noticed soon.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -55,13 +56,13 @@ export class VanishedBrokers {
       if (broker === undefined) continue;
       const dueMs = this.#dueMs(broker);
       if (nowMs >= dueMs && !broker.fenced) void this.#fence(broker);
-      // A fenced broker may come back and vanish again before the others notice.
+      // Checks a fenced broker again later, because it may come back and vanish again before the other nodes notice.
       nextMs = Math.min(nextMs, nowMs >= dueMs ? nowMs + this.#silenceMs : dueMs);
     }
     if (nextMs < Infinity) this.#timer = timers.after(nextMs - nowMs, () => this.#check());
   }
 
-  /** When a broker counts as vanished, from its last request to this controller. */
+  /** The time at which a broker counts as vanished, based on its last request to this controller. */
   #dueMs(broker: BrokerImage): number {
     const { quorum, heartbeats } = this.#controller;
     const { voters, observers } = quorum.describe();

@@ -38,7 +38,7 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
     const outcome = await controller.write(function* (at) {
       const records: MetadataRecordDraft[] = [];
       const byTarget = Map.groupBy(wanted, (topic) => targetOf(at.image, topic));
-      // A topic that is named twice gets one result.
+      // Removes duplicates, so that a topic that is named twice gets one result.
       const distinct = new Map(wanted.map((topic) => [`${topic.name}/${topic.topicId}`, topic]));
       const responses = yield* mapSteps([...distinct.values()], (topic) => {
         const found = resolve(at.image, topic, byTarget);
@@ -75,8 +75,8 @@ function targetOf(image: MetadataImage, { name, topicId }: Wanted): TopicImage |
 }
 
 /**
- * The error for a client that may not delete a topic; null when it may. Without permission to describe it, the client
- * learns neither the name of an id nor whether a topic exists.
+ * The error for a client that may not delete a topic; null if it may. A client without permission to describe the topic
+ * must not learn the name that belongs to an id, or whether the topic exists.
  */
 function unauthorized(
   access: Access,

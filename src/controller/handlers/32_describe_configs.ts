@@ -16,7 +16,7 @@ export function describeConfigsHandler(
 ): Handler {
   return handler(describeConfigs, (request, context) => {
     const { image } = quorum;
-    // The settings of this node in the metadata log, which a broker would have applied.
+    // Applies this node's settings from the metadata log, as a broker would have done.
     const own = new BrokerConfig(config.statics);
     own.setClusterDefaults(brokerConfigs(image));
     own.setOverrides(brokerConfigs(image, meta.nodeId));

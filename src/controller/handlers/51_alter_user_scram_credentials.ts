@@ -37,7 +37,7 @@ export function alterUserScramCredentialsHandler(controller: ControllerContext):
         change: changeOf(deletionsOf.get(user) ?? [], upsertionsOf.get(user) ?? [], image),
       }));
       const records = decided.flatMap(({ change }) => isRefusal(change) ? [] : [change]);
-      // In Kafka's order: deleted credentials, new ones, refused ones.
+      // Sorts the results in Kafka's order: deleted credentials, then new credentials, then rejected changes.
       const rankOf = ({ user, change }: typeof decided[number]) =>
         isRefusal(change) ? 2 : deletionsOf.has(user) ? 0 : 1;
       return { records, result: decided.toSorted((one, other) => rankOf(one) - rankOf(other)) };
@@ -60,7 +60,7 @@ function withCredential(requested: AlterUserScramCredentialsRequest["upsertions"
   return { name, mechanism: type, credential };
 }
 
-/** The change for one user; a request may contain only one. */
+/** The change for one user. A request may contain only one change per user. */
 function changeOf(
   deletions: readonly Deletion[],
   upsertions: readonly Upsertion[],

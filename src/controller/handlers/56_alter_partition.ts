@@ -19,7 +19,7 @@ import { partitionChange } from "../partitions/partition_change.ts";
 
 type PartitionRequest = AlterPartitionRequest["topics"][number]["partitions"][number];
 
-/** A replica of the requested ISR, with its broker epoch as the leader knows it; -1 unknown. */
+/** A replica of the requested ISR, with its broker epoch as the leader knows it; -1 if the epoch is unknown. */
 interface IsrMember {
   readonly brokerId: number;
   readonly brokerEpoch: number;
@@ -84,7 +84,7 @@ function alterOne(
   records.push(change);
   const record = normalizeMetadataRecord(change, view.metadataVersion);
   const after = record.type === "PartitionChangeRecord" ? changePartition(before, record.data) : before;
-  // This may have completed a reassignment and so changed the leader.
+  // The ISR change may have completed a reassignment, which may have changed the leader.
   if (after.leader !== before.leader) return refused(ErrorCode.NEW_LEADER_ELECTED);
   return described(partitionIndex, after);
 }
@@ -98,7 +98,7 @@ function membersOf(partition: PartitionRequest): readonly IsrMember[] {
 function staleProblem(before: PartitionImage, brokerId: number, partition: PartitionRequest): number | null {
   const isAhead = partition.partitionEpoch > before.partitionEpoch ||
     partition.leaderEpoch > before.leaderEpoch;
-  // The broker is ahead of this controller: another controller has become active.
+  // The broker has a newer state than this controller, so another controller must have become active.
   if (isAhead) return ErrorCode.NOT_CONTROLLER;
   if (partition.leaderEpoch < before.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
   if (brokerId !== before.leader) return ErrorCode.INVALID_REQUEST;
@@ -122,8 +122,8 @@ function isrProblem(
   // A stopping broker does not join the ISR, but stays in it while its partition needs it.
   const mayBeIn = (id: NodeId) =>
     view.isActive(id) || (before.isr.includes(id) && view.image.brokers.get(id)?.fenced === false);
-  // A replica whose directory is still unknown could not lead, and would be the only in-sync replica after a
-  // reassignment.
+  // A replica may not join the ISR while its directory is unknown. It could not lead, and a reassignment would leave it
+  // as the only in-sync replica.
   const mayJoin = (id: NodeId) => view.isOnline(id, before) && !view.isFull(id, before);
   const isEligible = ({ brokerId, brokerEpoch }: IsrMember) =>
     mayBeIn(brokerId as NodeId) &&

@@ -1,8 +1,9 @@
 /**
- * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778). All levels of a request change or
- * none does. On a failure the response has only one error, as in Apache Kafka 4.
+ * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778). Either all levels of a request
+ * change, or none. On a failure the response has only one error, as in Apache Kafka 4.
  *
- * The quorum owns kraft.version: raft changes it first, if the rest of the request can be applied (KIP-853).
+ * The quorum owns kraft.version. Raft changes that level first, provided that the rest of the request can be applied
+ * (KIP-853).
  *
  * Unsafe downgrades are unsupported, as in Kafka.
  */

@@ -46,7 +46,10 @@ export function envelopeHandler(controller: ControllerContext, handlers: readonl
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });
 }
 
-/** After NOT_CONTROLLER the broker must retry at another controller, without its client noticing. */
+/**
+ * Whether a response contains NOT_CONTROLLER. The broker must then retry at another controller, without showing the
+ * error to its client.
+ */
 function saysNotController({ api }: Handler, body: unknown): boolean {
   let isNotController = false;
   errorVisitorOf(api.response)(body, (code) => isNotController ||= code === ErrorCode.NOT_CONTROLLER);

@@ -1,8 +1,9 @@
 /**
  * BrokerRegistration (62), versions 0 to 4: a broker process joins the cluster, fenced, with a random incarnation id
  * (KIP-631). Its epoch is the offset of its registration. Another process with the same id is rejected while the first
- * one is alive. Unlike in Kafka, a registration in the log does not prove that a process is alive, and a process that
- * has ended blocks nothing: after kill -9 a node is back at once, not after the session timeout.
+ * one is alive. Unlike in Kafka, a registration in the log does not prove that a process is alive, and a dead process
+ * does not block its successor. So after kill -9 a node can register again at once, without waiting for the session
+ * timeout.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -63,14 +64,14 @@ async function register(
     await untilOthersAreKnown(controller, request, { connection, untilMs });
     const predecessor = await examinePredecessor(controller, request, connection);
     const outcome = await controller.write<number | null>((at) => {
-      // The process that sent this request may have ended, and then must not replace a newer process.
+      // A closed connection means that the sender may have ended. Its request must not replace a newer process.
       if (connection.closed) {
         return refuse(
           ErrorCode.DUPLICATE_BROKER_REGISTRATION,
           "The process that sent the request has exited.",
         );
       }
-      // This controller may have become active after the others were checked.
+      // Checks the other brokers again, because this controller may have become active after the first check.
       if (at.nowMs < untilMs && !areOthersKnown(controller, request)) return NOTHING;
       const records = registrationRecords(controller, at, request, predecessor);
       if (records === null) return NOTHING;
@@ -93,9 +94,9 @@ const DISCOVERY_TIMEOUT_MS = 2_000;
 const CHECK_INTERVAL_MS = 10;
 
 /**
- * Before registering a process that has all records, waits until a new active controller knows which brokers are alive.
- * A registration briefly takes the broker's replicas out of the ISR, and the other in-sync replicas may be on dead
- * brokers. In that case only this process has the records, and the controller must remember that.
+ * Delays the registration of a process that has all records, until a newly active controller knows which brokers are
+ * alive. A registration briefly removes the broker's replicas from the ISR, and the other in-sync replicas may be on
+ * dead brokers. In that case only this process has the records, and the controller must remember that.
  */
 async function untilOthersAreKnown(
   controller: ControllerContext,
@@ -137,9 +138,10 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 
 /**
  * Checks whether the registered process has ended. A running process keeps its log directory locked and its address in
- * use. So if the old heartbeat connection is closed, a new process with either the directory or the address is proof.
- * While that connection looks open, proof needs both, plus missed heartbeats: the request may be a delayed one from a
- * process that ended before the registered one started. Without such proof, the old address is probed.
+ * use. So if the old heartbeat connection is closed, a new process with the same directory or the same address proves
+ * that the old process has ended. If that connection still looks open, both must match, and the old process must also
+ * have missed heartbeats. This is because the request may be a delayed one, from a process that ended before the
+ * registered process started. Without such proof, the old address is probed.
  */
 async function examinePredecessor(
   controller: ControllerContext,
@@ -149,7 +151,7 @@ async function examinePredecessor(
   const { quorum, probes, heartbeats, platform, isActive } = controller;
   const before = quorum.image.brokers.get(request.brokerId as NodeId);
   if (!isActive || before === undefined || before.incarnationId === request.incarnationId) return null;
-  // If the request's connection has closed, that becomes visible only after this event loop turn.
+  // Yields first, because a close of the request's connection becomes visible only after this event loop turn.
   await platform.timers.yield();
   const { epoch, id } = before;
   const isHeard = heartbeats.hasValidSession(before, platform.clock.monotonicMs());
@@ -216,9 +218,9 @@ function registrationRecords(
 }
 
 /**
- * Whether a process with all records of `previousEpoch` also has all records of its predecessor. The predecessor may
- * have ended before it learned its own epoch. In that case it was never active, and has only the records that it
- * started with.
+ * Whether a process that has all records of `previousEpoch` also has all records of its predecessor. The epochs can
+ * differ, because the predecessor may have ended before it learned its own epoch. In that case it was never active, and
+ * has only the records that it started with.
  */
 function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);

@@ -57,7 +57,8 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
 }
 
 /**
- * Most heartbeats change nothing. They are answered from the committed state, without a place in the queue of plans.
+ * Fast path for heartbeats that change nothing, which is most of them. The response comes from the committed state and
+ * skips the queue of plans.
  */
 function answerQuickly(
   { quorum, heartbeats, platform, isActive }: ControllerContext,
@@ -82,7 +83,7 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   const before: Standing = broker.fenced ? "fenced" : broker.inControlledShutdown ? "stopping" : "unfenced";
   const failed = newlyOffline(broker, request);
   const mustWait = isTooEarlyToStop(controller, broker, request);
-  // One change at a time: the next heartbeat decides the rest.
+  // Makes one change at a time. Further changes wait for the next heartbeat.
   const after = failed.length > 0 || mustWait ? before : nextStanding(controller, at, broker, request);
   const records: MetadataRecordDraft[] = failed.length > 0
     ? takeDirectoriesOffline(view, broker, failed)
@@ -94,7 +95,7 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   } else if (after === "stopping" && !mustWait) records.push(...leavePartitions(view, broker));
   const cordoned = view.metadataVersion >= MetadataVersion.V4_3_IV0 ? cordonChange(broker, request) : null;
   if (cordoned !== null) records.push(cordoned);
-  // Updated only when nothing else changes; otherwise left to the next heartbeat.
+  // Records full disks only if this heartbeat changes nothing else. Otherwise the next heartbeat records them.
   if (records.length === 0 && after === "unfenced") records.push(...fullChanges(at, broker, request));
   controller.heartbeats.noteSlow(broker.id, request.slowLogDirs);
   if (records.length === 0 && after === "unfenced") {
@@ -122,8 +123,9 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
 }
 
 /**
- * Whether a broker wants to stop before this controller knows which others are alive. A broker that lost its power
- * while there was no controller still counts as in sync, and may lack records that only the stopping broker has.
+ * Whether a broker wants to stop before this controller knows which other brokers are alive. Stopping then is unsafe: a
+ * broker that lost power while there was no controller still counts as in sync, and may lack records that only the
+ * stopping broker has.
  */
 function isTooEarlyToStop(
   { heartbeats }: ControllerContext,
@@ -149,7 +151,7 @@ function nextStanding(
     return isFree ? "may-stop" : "stopping";
   }
   if (wantShutDown) {
-    // Without another broker to hand over to there is no reason to wait.
+    // Waiting is useful only if another broker can take over.
     const hasHeirs = [...view.image.brokers.keys()].some((id) => id !== broker.id && view.isActive(id));
     return !wantFence && hasHeirs && isNeeded(view, broker.id) ? "stopping" : "may-stop";
   }

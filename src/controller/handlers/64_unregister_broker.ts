@@ -1,7 +1,7 @@
 /**
- * UnregisterBroker (64), version 0: removes the registration of a broker, whose replicas stay offline (KIP-631). The
- * broker may register again when it starts, unless the request excludes it. A broker is not excluded while it has a
- * replica of a partition with a leader: it may have received a replica after it was drained.
+ * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631). The
+ * broker may register again when it starts, unless the request excludes it. A broker cannot be excluded while it holds
+ * a replica of a partition that has a leader. This can happen if the broker received a replica after it was drained.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -37,7 +37,7 @@ export function unregisterBrokerHandler(controller: ControllerContext): Handler 
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
 }
 
-/** The name of a partition that has a leader, and a replica on the broker; null when there is none. */
+/** Finds a partition that has both a leader and a replica on this broker. Returns its name, or null. */
 function ledPartitionOn({ topics }: MetadataImage, id: NodeId): string | null {
   for (const { name, partitions } of topics.byName.values()) {
     const index = partitions.findIndex(({ leader, replicas }) => leader >= 0 && replicas.includes(id));

@@ -58,8 +58,8 @@ function plan({ view, image }: PlanPoint, request: AssignReplicasToDirsRequest) 
 }
 
 /**
- * The record that assigns a replica to a directory; null when it is there already, an error code when there is no
- * replica.
+ * Builds the record that assigns a replica to a directory. Returns null if the replica is already there, and an error
+ * code if the replica does not exist.
  */
 function assign(
   view: ClusterView,
@@ -75,12 +75,13 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const at = partition.replicas.indexOf(broker.id);
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  // The last in-sync replica stays and repairs itself, because an eligible replica may be offline for a long time.
+  // The last in-sync replica stays in the ISR and repairs itself. Waiting for an eligible replica could take long,
+  // because that replica may be offline.
   const isNeeded = (partition.isr.length > 0 ? partition.isr : partition.elr).every((id) => id === broker.id);
   if (directory === LOST_DIRECTORY && isNeeded) return ErrorCode.INELIGIBLE_REPLICA;
-  // The replica's former disk is lost or not mounted, so this log is empty. In a leaderless partition it must not count
-  // as a possible leader. A replica that is still eligible moved here before that disk failed: when a broker registers,
-  // its replicas on a missing disk lose their eligibility.
+  // The replica's former disk is lost or not mounted, so its new log is empty. In a leaderless partition the replica
+  // must not count as a possible leader. The exception is a replica that is still eligible: it must have moved here
+  // before that disk failed, because replicas on a missing disk lose their eligibility when the broker registers.
   const isReplaced = !isDirectoryOnline(broker, partition.directories[at] ?? directory) &&
     !(view.isElrEnabled && [...partition.isr, ...partition.elr].includes(broker.id));
   if (isReplaced && partition.leader < 0) return ErrorCode.INELIGIBLE_REPLICA;
@@ -93,7 +94,7 @@ function assign(
     {
       directories,
       isr: isOnline ? partition.isr : partition.isr.filter((id) => id !== broker.id),
-      // A lost log does not come back, so the replica is not eligible either.
+      // A lost log cannot be recovered, so the replica also stops being an eligible leader.
       ...(directory === LOST_DIRECTORY ? { uncleanShutdown: [broker.id] } : {}),
     },
     view.partition(topic, partitionIndex, mayLead),

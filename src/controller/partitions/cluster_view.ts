@@ -65,8 +65,8 @@ export class ClusterView {
   }
 
   /**
-   * The rejection of a broker's request with this epoch; null when the epoch matches the broker's registration. An
-   * earlier process of the broker has a different epoch (KIP-631).
+   * Checks the epoch in a broker's request against the broker's registration. Returns the rejection, or null if the
+   * epochs match. An earlier process of the broker has a different epoch (KIP-631).
    */
   staleBroker(id: number, epoch: number): Refusal | null {
     const broker = this.image.brokers.get(id as NodeId);

@@ -1,6 +1,6 @@
 /**
- * The quota for partitions that a client creates and deletes (KIP-599). Clients that know the error are refused until
- * they have tokens again. Older ones are served and throttled afterwards.
+ * The quota for partitions that a client creates and deletes (KIP-599). Clients that support the quota error are
+ * rejected until they have tokens again. Older clients are served first and throttled afterwards.
  */
 
 import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";

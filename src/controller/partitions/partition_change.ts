@@ -95,7 +95,8 @@ class PartitionChange {
     this.#setAssignment(record);
     const state = this.#target.leaderRecoveryState;
     if (state !== undefined && state !== this.#before.leaderRecoveryState) record.leaderRecoveryState = state;
-    // The record always contains the two ids.
+    // The record always contains the topic id and the partition id, so it changes something only if it has more than
+    // two fields.
     return Object.keys(record).length > 2 ? { type: "PartitionChangeRecord", data: record } : null;
   }
 
@@ -140,7 +141,7 @@ class PartitionChange {
       if (this.#before.leaderRecoveryState !== RECOVERING) record.leaderRecoveryState = RECOVERING;
     } else if (leader !== NO_NODE && !this.#isr.includes(leader)) {
       this.#isr = [leader];
-      // A leader that may commit alone makes the others ineligible.
+      // If the leader alone is enough to commit records, the other replicas are no longer eligible.
       this.#elr = this.#hasEnoughInSync ? [] : without(this.#elr, [leader]);
     }
   }
@@ -150,9 +151,9 @@ class PartitionChange {
   }
 
   /**
-   * Chooses among the in-sync replicas, or the eligible replicas when the ISR is empty, the current leader first; then
-   * tries the fallbacks. An in-sync replica has every record. While one exists, no eligible replica replaces it, even
-   * if it cannot lead now.
+   * Chooses a leader from the ISR, or from the eligible replicas if the ISR is empty. Prefers the current leader, and
+   * tries the fallbacks last. An in-sync replica has every record. So no eligible replica is chosen while the ISR has a
+   * member, even if that member cannot lead now.
    */
   #chooseLeader(): { readonly leader: NodeId; readonly isUnclean: boolean } {
     const { isAcceptableLeader } = this.#context;
@@ -186,8 +187,9 @@ class PartitionChange {
   }
 
   /**
-   * The leader and clients must learn about removed replicas (KIP-455), and before 3.6 about a smaller ISR. And the
-   * leader must not use the old position of a replica whose log was lost.
+   * Bumps the leader epoch when replicas change. The leader and clients must learn about removed replicas (KIP-455)
+   * and, before 3.6, about a smaller ISR. Also, the leader must not use the old position of a replica whose log was
+   * lost.
    */
   #bumpEpochOfChangedReplicas(record: ChangeFields): void {
     if (record.leader !== undefined) return;

@@ -1,6 +1,6 @@
 /**
- * Reassigns the replicas of a partition (KIP-455): it has all old and new ones for a while, then only the new ones.
- * Pure.
+ * Reassigns the replicas of a partition (KIP-455). The partition first has both the old and the new replicas, and then
+ * only the new ones. Pure.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -12,9 +12,9 @@ export function isReassigning(partition: PartitionImage): boolean {
 }
 
 /**
- * The change that starts a reassignment to `replicas` and replaces a running one. Replicas added by the old
- * reassignment may be the only ones with all records. So if they are in sync, or were the last in sync, they stay until
- * the new replicas are in sync.
+ * Builds the change that starts a reassignment to `replicas`, replacing any running reassignment. Replicas that the old
+ * reassignment added may be the only ones with all records. So if they are in sync, or were the last in sync, they stay
+ * until the new replicas are in sync.
  */
 export function startReassignment(partition: PartitionImage, replicas: readonly NodeId[]): PartitionTarget {
   const { addingReplicas, isr, elr, lastKnownElr } = partition;

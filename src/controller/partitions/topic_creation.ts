@@ -39,7 +39,7 @@ export interface TopicCreation {
   readonly result: TopicResult;
 }
 
-/** Collects the topics of one request, which must not collide with each other either. */
+/** Collects the topics of one request, and checks that they also do not collide with each other. */
 export class TopicCreations {
   readonly #context: CreationContext;
   readonly #names = new Set<string>();

@@ -16,7 +16,7 @@ export function mayReceive(view: ClusterView, broker: BrokerImage): boolean {
   return view.isActive(broker.id) && !isCordoned(broker);
 }
 
-/** The replicas of a partition, or those after its reassignment. */
+/** The replicas of a partition. During a reassignment, the replicas that it will have afterwards. */
 function targetReplicas({ replicas, removingReplicas }: PartitionImage): readonly NodeId[] {
   return replicas.filter((id) => !removingReplicas.includes(id));
 }

@@ -1,6 +1,6 @@
 /**
- * Writes an empty record when there are no others (KIP-835), so that followers of the metadata log can see how far
- * behind they are. A node without followers writes none.
+ * Writes an empty record when the metadata log is idle (KIP-835), so that its followers can see how far behind they
+ * are. A node without followers writes none.
  */
 
 import type { ControllerContext } from "../context.ts";

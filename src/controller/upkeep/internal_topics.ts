@@ -1,7 +1,7 @@
 /**
- * Adds the missing replicas of internal topics. These topics are created on first use, with no more replicas than
- * there are brokers at that time. Without this a cluster that started with one broker would lose all groups together
- * with that broker, however many brokers it has now.
+ * Adds the missing replicas of internal topics. These topics are created on first use, with at most one replica for
+ * each broker that exists then. Without this task, a cluster that started with one broker would lose all groups if it
+ * lost that broker, even after it has grown.
  */
 
 import { replicaPlaces } from "../../metadata/machines.ts";

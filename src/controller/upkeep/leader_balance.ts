@@ -1,8 +1,8 @@
 /**
  * Makes preferred replicas leaders again (`auto.leader.rebalance.enable`). Kafka checks every five minutes, so for most
  * of that time a restarted broker is idle and the others carry its load. Here the election also runs
- * `leader.rebalance.delay.ms` after the last preferred replica is back in sync: late enough to leave a starting broker
- * alone, and to move all its partitions at once.
+ * `leader.rebalance.delay.ms` after the last preferred replica is back in sync. The delay lets a starting broker finish
+ * its start, and lets all its partitions move at once.
  */
 
 import { directoryOf } from "../../metadata/directories.ts";

@@ -73,7 +73,8 @@ export class Rebalancer implements UpkeepTask {
       await this.#controller.write((at) => this.#planSteps(at), { what: "rebalancer" });
     }
     const plan = this.#plan;
-    // This controller is no longer active, or the brokers have changed, which starts a new plan.
+    // There is no plan if this controller is no longer active, or if the brokers have changed. A change of brokers
+    // starts a new plan.
     if (plan === null) return null;
     if (plan.length > 0) {
       await this.#controller.write((at) => ({ records: this.#nextMoves(at, plan), result: null }));
@@ -124,8 +125,8 @@ export class Rebalancer implements UpkeepTask {
   }
 
   /**
-   * Whether a broker has joined or left, perhaps before this controller became active: a broker has no replicas, or
-   * replicas are on an unregistered broker.
+   * Whether a broker has joined or left, perhaps before this controller became active. The signs are a broker without
+   * replicas, or replicas on an unregistered broker.
    */
   #hasReason(): boolean {
     if (this.#isWanted) return true;

@@ -6,20 +6,25 @@ import type { Timer } from "../../platform/platform.ts";
 import type { ControllerContext } from "../context.ts";
 
 export interface UpkeepTask {
-  /** The interval between runs without a change, in milliseconds; Infinity: it runs only after changes. */
+  /**
+   * The interval between runs when nothing changes, in milliseconds. Infinity means that the task runs only after
+   * changes.
+   */
   intervalMs(): number;
   /** The delay in milliseconds of the first run after the controller becomes active, if shorter than the interval. */
   readonly firstMs?: number;
   /**
-   * The delay of a run after a change, in milliseconds; null: the change is irrelevant. Further changes start the
-   * delay again.
+   * Returns the delay from a change to the next run, in milliseconds, or null if the change is irrelevant. Each further
+   * change restarts the delay.
    */
   onChange?(change: MetadataChange, image: MetadataImage, before: MetadataImage): number | null;
-  /** Runs the task; resolves with the delay until it must continue, or null when it is done. */
+  /** Runs the task. Resolves with the delay after which the task must run again, or with null if it is done. */
   run(): Promise<number | null>;
 }
 
-/** The longest total delay, as a multiple of a single one, so that constant changes do not delay a run for ever. */
+/**
+ * Limits the total delay to this multiple of a single delay, so that constant changes cannot postpone a run for ever.
+ */
 const MAX_DELAYS = 6;
 
 /** Runs one task while the controller is active, never twice at the same time. */
@@ -74,7 +79,7 @@ export class TaskRunner {
     this.#isRunning = false;
     if (!this.#isActive) return;
     const nowMs = this.#controller.platform.clock.monotonicMs();
-    // A change during the run has already set the next time.
+    // A change during the run may already have scheduled the next run. The earliest time wins.
     this.#arm(Math.min(againMs ?? Infinity, this.#task.intervalMs(), Math.max(0, this.#dueMs - nowMs)));
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Elects leaders that may lack records where no other replica is left and `unclean.leader.election.enable` allows it
- * (KIP-966, KAFKA-12670): soon after the setting changed, and at intervals for partitions that had no leader at that
- * time.
+ * Runs unclean leader elections for partitions that have no other replica left, if `unclean.leader.election.enable`
+ * allows it (KIP-966, KAFKA-12670). Such a leader may lack records. The task runs soon after the setting changes, and
+ * at intervals for partitions that had no leader at that time.
  */
 
 import { UNASSIGNED_DIRECTORY } from "../../metadata/directories.ts";
@@ -39,8 +39,8 @@ export function uncleanElections(controller: ControllerContext): UpkeepTask {
 }
 
 /**
- * The record that elects a leader that may lack records; null when no replica can lead. Replicas that still have
- * their log come first. Where all live ones have lost their disks, one of them starts with an empty log.
+ * Builds the record of an unclean election; null if no replica can lead. Prefers replicas that still have their log. If
+ * all live replicas have lost their disks, one of them starts with an empty log.
  */
 export function uncleanElection(
   view: ClusterView,

@@ -1,8 +1,8 @@
 /**
- * Replaces a voter that has been silent for `controller.seat.timeout.ms` with another controller. Until then the next
- * failure may stop the cluster, although other nodes could vote. Applies only where controllers become voters
- * automatically; a configured list of voters does not change. When the silent voter comes back, it becomes an observer
- * and waits for its turn like any other.
+ * Replaces a voter that has been silent for `controller.seat.timeout.ms` with another controller. Until the voter is
+ * replaced, one more failure may stop the cluster, although other nodes could vote. Applies only where controllers
+ * become voters automatically; a configured list of voters does not change. When the silent voter comes back, it
+ * becomes an observer and waits for its turn like any other observer.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -48,8 +48,8 @@ export class VoterSeats implements UpkeepTask {
     const { voters, observers } = quorum.describe();
     const silent = voters.find((one) => this.#isSilent(one, nowMs));
     if (silent === undefined) return null;
-    // An even number of voters tolerates no more failures than the odd number below it, so no replacement has to join
-    // first.
+    // With an even number of voters, the silent voter can be removed before a replacement joins: one voter fewer
+    // tolerates just as many failures.
     const isSpare = voters.length % 2 === 0;
     const heir = isSpare ? undefined : observers.find((one) => this.#mayVote(one, nowMs));
     if (!isSpare && (heir === undefined || !await this.#seat(heir))) return null;
@@ -57,7 +57,10 @@ export class VoterSeats implements UpkeepTask {
     return null;
   }
 
-  /** Whether a voter has not fetched from this leader for the timeout, and this leader has led that long. */
+  /**
+   * Whether a voter has not fetched from this leader within the timeout. The time counts from the start of this
+   * leadership at the earliest.
+   */
   #isSilent({ id, lastFetchMs }: ReplicaProgress, nowMs: number): boolean {
     const sinceMs = Math.max(lastFetchMs, this.#term.sinceMs);
     return id !== this.#controller.meta.nodeId && nowMs - sinceMs >= this.#timeoutMs;

@@ -1,16 +1,19 @@
 /**
- * Manages many deadlines of which almost none are reached, because every heartbeat extends a session. Extending a
- * deadline costs a single store; the heap is updated only when the old time comes.
+ * Manages many deadlines that rarely expire, because every heartbeat extends a session. Extending a deadline writes
+ * only one field. The heap is updated later, when the old due time arrives.
  */
 
 import { Heap } from "../../core/collections/heap.ts";
 
-/** Something that is due once, at a time that may move. Armed and disarmed through {@link Deadlines}. */
+/** A one-shot timer whose due time can change. Armed and disarmed through {@link Deadlines}. */
 export class Deadline<T> {
   readonly what: T;
   /** When it is due, in milliseconds; Infinity while disarmed. */
   dueMs = Infinity;
-  /** Its time in the heap: never after `dueMs` while armed, Infinity when it is not in the heap. */
+  /**
+   * The time under which this deadline is queued in the heap. Never later than `dueMs` while armed; Infinity when it is
+   * not in the heap.
+   */
   queuedMs = Infinity;
 
   constructor(what: T) {
@@ -58,7 +61,10 @@ export class Deadlines<T> {
     deadline.dueMs = Infinity;
   }
 
-  /** When {@link takeDue} should be called again: never after the first deadline, perhaps before it. */
+  /**
+   * The time at which {@link takeDue} should be called again. It may be earlier than the first deadline, but never
+   * later.
+   */
   get nextMs(): number {
     while (true) {
       const top = this.#heap.peek();
@@ -68,7 +74,7 @@ export class Deadlines<T> {
     }
   }
 
-  /** Takes one deadline that is due at `nowMs`, disarmed; undefined when there is none. */
+  /** Disarms and returns one deadline that is due at `nowMs`; undefined when there is none. */
   takeDue(nowMs: number): Deadline<T> | undefined {
     while (true) {
       const top = this.#heap.peek();
@@ -96,7 +102,7 @@ export class Deadlines<T> {
     if (top !== undefined && top.deadline.queuedMs === top.atMs) top.deadline.queuedMs = Infinity;
   }
 
-  /** Removes outdated entries, so that those of former members do not pile up. */
+  /** Removes outdated heap entries, so that the entries of former members do not accumulate. */
   #tidy(): void {
     const kept = newHeap<T>();
     for (let entry = this.#heap.pop(); entry !== undefined; entry = this.#heap.pop()) {
@@ -107,7 +113,7 @@ export class Deadlines<T> {
   }
 }
 
-/** Whether an entry is the one that stands for its deadline, and the deadline is armed. */
+/** Whether this is the current heap entry of an armed deadline. */
 function isCurrent<T>(entry: Entry<T>): boolean {
   return entry.deadline.queuedMs === entry.atMs && entry.deadline.dueMs !== Infinity;
 }

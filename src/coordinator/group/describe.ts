@@ -5,7 +5,7 @@ import { type ClassicGroup, NO_BYTES } from "./classic/classic_group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { DescribedGroup, ListedGroup, RequestOf } from "./types.ts";
 
-/** From this version on a group that does not exist is an error, not a dead group (KIP-1043). */
+/** From this version on, an unknown group is reported with an error instead of the state Dead (KIP-1043). */
 const GROUP_ID_NOT_FOUND_FROM = 6;
 
 export function stepListGroups(shard: GroupShardState, event: RequestOf<"listGroups">): void {

@@ -39,11 +39,11 @@ export interface Group {
   checkCommit(commit: Commit): number;
   checkOffsetFetch(request: OffsetFetchGroup): number;
   checkOffsetDelete(): number;
-  /** Returns a test for topics: whether a member subscribes to it now. */
+  /** Returns a predicate that says whether any member currently subscribes to a topic. */
   subscription(): (topic: string) => boolean;
   /** Null while the offsets and the group do not expire. */
   retentionStart(): RetentionStart | null;
-  /** The records that delete the group, without those of its offsets. */
+  /** The tombstones that delete the group. Tombstones for its offsets are not included. */
   tombstones(): GroupRecord[];
 }
 

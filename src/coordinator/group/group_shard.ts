@@ -134,7 +134,8 @@ export class GroupShard {
   }
 
   /**
-   * The patterns whose matches a heartbeat must contain: those that are new to the group or were last matched long ago.
+   * The patterns that must be matched for this heartbeat: patterns that are new to the group, and patterns that were
+   * last matched long ago.
    */
   patternsToMatch(request: ConsumerGroupHeartbeatRequest, topicsVersion: number, nowMs: number): string[] {
     return patternsToMatch(this.#state, request, { topicsVersion, nowMs });
@@ -144,7 +145,7 @@ export class GroupShard {
     return this.#state.groups.size;
   }
 
-  /** Groups that are preserved for a release that supports them. */
+  /** Groups of an unsupported type. They are kept for a release that supports them. */
   get keptGroups(): Iterable<Pick<KeptGroup, "groupId" | "type">> {
     return this.#state.groupsOf("streams");
   }

@@ -1,7 +1,7 @@
 /**
- * Appends that are not committed or refused yet, in the order of the log, with the responses that wait for them. A
- * response that waits too long gets an error (`offsets.commit.timeout.ms`); its records may still be committed later
- * and then take effect as usual.
+ * Appends that are not yet committed or rejected, in log order, with the responses that wait for them. A response that
+ * waits too long gets an error (`offsets.commit.timeout.ms`). Its records may still be committed later, and then take
+ * effect as usual.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -27,9 +27,11 @@ export interface InFlightAppend extends PendingAppend {
   /** The group that these records belong to; null when the group has no state except its offsets. */
   readonly group: ClassicGroup | null;
   readonly records: readonly GroupRecord[];
-  /** Reverts the changes that were made in expectation of the append; called when it has failed, however late. */
+  /**
+   * Reverts the changes that assumed that the append would succeed. Called when the append fails, even after a timeout.
+   */
   readonly undo?: (() => void) | undefined;
-  /** Called last, when it is known whether the records are in the log, however late. */
+  /** Called last, once it is known whether the records are in the log, even after a timeout. */
   readonly onFate?: (() => void) | undefined;
   /** The transaction that the records belong to. */
   readonly transaction?: ShardTransaction | undefined;
@@ -38,7 +40,7 @@ export interface InFlightAppend extends PendingAppend {
 }
 
 export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
-  /** Ids are consecutive, so the place of an append follows from its id. */
+  /** Ids are consecutive, so the position of an append in the queue can be computed from its id. */
   readonly #queue = new Deque<Append>();
   /** The first append whose waiters have not timed out. */
   #firstWaitingId = 1;
@@ -69,7 +71,7 @@ export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
     return appendId;
   }
 
-  /** Takes out the append with this id; undefined when it was settled before. */
+  /** Removes and returns the append with this id; undefined if it was already settled. */
   take(appendId: number): Append | undefined {
     const append = this.#at(appendId);
     if (append === undefined || append.settled) return undefined;
@@ -78,7 +80,7 @@ export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
     return append;
   }
 
-  /** Takes out the first append if its id is not above `appendId`. */
+  /** Removes and returns the first append, if its id is at most `appendId`. */
   takeUpTo(appendId: number): Append | undefined {
     const first = this.#queue.first();
     if (first === undefined || first.appendId > appendId) return undefined;
@@ -86,7 +88,7 @@ export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
     return this.take(first.appendId);
   }
 
-  /** Gives up waiting for appends that are overdue; they stay in flight. */
+  /** Times out the waiters of overdue appends. The appends themselves stay in flight. */
   giveUp(nowMs: number): void {
     for (let append = this.#at(this.#firstWaitingId); append !== undefined && append.dueMs <= nowMs;) {
       notify(append, ErrorCode.REQUEST_TIMED_OUT);

@@ -1,7 +1,7 @@
 /**
- * Streams groups (KIP-1071) that another release left in the log. They are not supported yet: their records are kept
- * for a release that supports them, and their ids stay reserved. Kafka gives the id of an empty streams group to the
- * first classic member; here that needs a DeleteGroups.
+ * Streams groups (KIP-1071) that another release left in the log. They are not supported yet. Their records are kept
+ * for a release that supports them, and their ids stay reserved. Kafka lets the first classic member take over the id
+ * of an empty streams group; here the group must first be deleted with DeleteGroups.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -16,11 +16,11 @@ export interface KeptRecord {
   readonly memberId: string | null;
   /** The whole key as it is in the log. */
   readonly keyBytes: Uint8Array;
-  /** The value without its bytes, which only the log needs. */
+  /** The value, with its bytes dropped: only the log needs them. */
   readonly value: Uint8Array | null;
 }
 
-/** How long Kafka waits for members of such groups by default, once a coordinator has loaded them. */
+/** Kafka's default session timeout for members of streams groups, counted from when the coordinator loads the group. */
 const SESSION_TIMEOUT_MS = 45_000;
 
 export class KeptGroup implements Group {
@@ -52,7 +52,7 @@ export class KeptGroup implements Group {
     return hasMembers && now.monotonicMs < loadedAtMs + SESSION_TIMEOUT_MS ? "Stable" : "Empty";
   }
 
-  /** While a group has members, its offsets belong to them. */
+  /** Accepts only commits that name no member: to an empty group, or in a transaction. */
   checkCommit({ type, request }: Commit): number {
     const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
     const isAnonymous = type === "txnOffsetCommit" && epoch === -1 && memberId === "" &&

@@ -9,7 +9,7 @@ const OFFSET_COMMIT_VERSION = 4;
 /** The only version with its own field for the expiry time. */
 const OFFSET_COMMIT_EXPIRING_VERSION = 1;
 
-/** The state of a group as it goes to the log; members that `assignments` does not name get an empty one. */
+/** Builds the log record of a group's state. A member that is missing from `assignments` gets an empty assignment. */
 export function groupMetadataRecord(
   group: ClassicGroup,
   assignments: ReadonlyMap<string, Uint8Array>,

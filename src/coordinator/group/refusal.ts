@@ -1,4 +1,6 @@
-/** The responses of a shard that does not serve: it is still loading, or the partition has another leader. */
+/**
+ * The responses of a shard that cannot serve requests, because it is still loading or the partition has another leader.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { NO_BYTES } from "./classic/classic_group.ts";
@@ -24,7 +26,8 @@ export function refuseGroupRequest(request: GroupRequest, errorCode: number): Gr
     case "syncGroup":
       return { errorCode, protocolType: null, protocolName: null, assignment: NO_BYTES };
     case "heartbeat":
-      // After a success a member waits for the coordinator to be ready; an error might make it rejoin.
+      // Reports success while loading, so that the member waits until the coordinator is ready. An error might make it
+      // rejoin.
       return {
         errorCode: errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : errorCode,
       };

@@ -17,8 +17,9 @@ import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
 
 /**
- * Applies a committed record; `producerId` is -1 outside transactions. For the shard's own groups, members and
- * generations already changed when the record was built; offsets and the deletion of a group take effect only here.
+ * Applies a committed record; `producerId` is -1 outside transactions. If this shard wrote the record, members and
+ * generations were already updated when the record was built. Offsets and the deletion of a group take effect only
+ * here.
  */
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
@@ -100,7 +101,10 @@ export function applyMarker(
   }
 }
 
-/** The whole log has been replayed: creates the groups for the offsets and starts the members' sessions. */
+/**
+ * Called after the whole log has been replayed. Creates a group for offsets that have none, and starts the members'
+ * sessions.
+ */
 export function finishLoading(shard: GroupShardState): void {
   shard.loadedAtMs = shard.now.monotonicMs;
   for (const groupId of [...shard.offsets.groupIds(), ...shard.pendingOffsets.groupIds()]) {

@@ -1,4 +1,7 @@
-/** The state of a group shard and the effects of the step that is running. The steps themselves are functions. */
+/**
+ * The state of a group shard, and the effects collected by the current step. The steps themselves are separate
+ * functions.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { Deque } from "../../core/collections/deque.ts";
@@ -28,7 +31,10 @@ import type {
 
 /** Reasons may quote clients. */
 const MAX_REASON_LENGTH = 300;
-/** The maximum length of the client's name in a member id, so that the id fits into a Kafka string in any alphabet. */
+/**
+ * The maximum length of the client's name in a member id. It ensures that the id fits into a Kafka string even with
+ * multi-byte characters.
+ */
 const MAX_NAME_LENGTH = 10_000;
 
 /** Records to append, and the callbacks for the result of the append. */
@@ -85,7 +91,10 @@ export class GroupShardState {
     return effects;
   }
 
-  /** The id of a new member: the client's name, which may be as long as an id, and a UUID. */
+  /**
+   * Builds the id of a new member from the client's name and a UUID. The name is truncated, because it alone may reach
+   * the length limit of an id.
+   */
   newMemberId(name: string): string {
     return `${name.slice(0, MAX_NAME_LENGTH)}-${this.newUuid()}`;
   }
@@ -138,7 +147,8 @@ export class GroupShardState {
     onFate: () => void = () => {},
   ): void {
     assert(!this.isWriting(groupId), "a consumer group takes one step at a time");
-    // Waiting requests also wait for these records: only the first of many can change the group at a time.
+    // Requests that are already waiting must also wait for these records, because only one request at a time can change
+    // the group.
     this.#writing.set(groupId, this.#ready.get(groupId) ?? new Deque());
     this.#ready.delete(groupId);
     this.append({
@@ -194,7 +204,7 @@ export class GroupShardState {
     last.waiters.push((errorCode) => {
       if (errorCode === ErrorCode.NONE) then(errorCode);
       else if (errorCode === ErrorCode.REQUEST_TIMED_OUT || this.phase === "unloaded") giveUp(errorCode);
-      // The log has refused this append; those before it may still be in flight.
+      // The log has rejected this append. Earlier appends may still be in flight, so this waits again.
       else this.afterInFlight(then);
     });
   }
@@ -241,7 +251,10 @@ export class GroupShardState {
     for (const member of group.members.values()) this.deadlines.disarm(member.session);
   }
 
-  /** Drops a group without any state in memory or in the log, such as after a single request for its id. */
+  /**
+   * Drops a group that has no state in memory or in the log, for example a group that was created only because one
+   * request named its id.
+   */
   dropIfTrivial(group: ClassicGroup): void {
     const trivial = group.state === "Empty" && !group.persisted && group.appendsInFlight === 0 &&
       group.pendingJoin.size === 0 && !this.offsets.hasGroup(group.groupId) &&
@@ -263,7 +276,7 @@ export class GroupShardState {
     this.#transitions.push({ groupId, from, to, generationId, reason: reason.slice(0, MAX_REASON_LENGTH) });
   }
 
-  /** Gives a member another session timeout, or `timeoutMs`, to show that it is alive. */
+  /** Restarts the member's session timer, with its session timeout or with `timeoutMs`. */
   armSession(member: Member, timeoutMs: number = member.sessionTimeoutMs): void {
     this.armIn(member.session, timeoutMs);
   }

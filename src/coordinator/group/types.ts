@@ -53,13 +53,16 @@ export interface GroupConfig {
   readonly maxSessionTimeoutMs: number;
   readonly initialRebalanceDelayMs: number;
   readonly maxSize: number;
-  /** `max.message.bytes` of `__consumer_offsets`: the metadata of a classic group's members is one record. */
+  /**
+   * `max.message.bytes` of `__consumer_offsets`. It limits a classic group, because the metadata of all its members is
+   * one record.
+   */
   readonly maxRecordBytes: number;
   /** How long a new member may wait for its first JoinGroup response before it counts as gone. */
   readonly newMemberJoinTimeoutMs: number;
   /** `offset.metadata.max.bytes`, counted in UTF-16 units as Kafka does. */
   readonly offsetMetadataMaxBytes: number;
-  /** `offsets.commit.timeout.ms`: how long a reply is held for its append. */
+  /** `offsets.commit.timeout.ms`: how long a response waits for its append to commit. */
   readonly offsetsCommitTimeoutMs: number;
   /** `offsets.retention.minutes`, in milliseconds. */
   readonly offsetsRetentionMs: number;
@@ -85,7 +88,7 @@ export interface GroupTimes {
 
 /** The configuration of consumer-protocol groups; settings that take a group id may be overridden per group. */
 export interface ConsumerGroupConfig extends GroupTimes {
-  /** `group.consumer.assignors`: what members may ask for; the first is the default. */
+  /** `group.consumer.assignors`: the assignors that members may request; the first is the default. */
   readonly assignors: readonly string[];
   /** `group.consumer.max.size` */
   readonly maxSize: number;
@@ -95,7 +98,7 @@ export interface ConsumerGroupConfig extends GroupTimes {
   readonly patternRefreshMs: number;
 }
 
-/** Gives the random part of a new member id: a UUID in its 36-character form. */
+/** Generates the random part of a new member id: a UUID in its 36-character form. */
 export type MemberIdSource = () => string;
 
 /** The sender of a request. */
@@ -119,7 +122,7 @@ export type ListedGroup = ListGroupsResponse["groups"][number];
 /** The result for one group of a DeleteGroups request. */
 export type DeletedGroup = DeleteGroupsResponse["results"][number];
 
-/** A topic that no longer exists. Offsets committed for a topic of the same name and another id stay. */
+/** A deleted topic. Offsets for another topic with the same name but a different id are kept. */
 export interface DeletedTopic {
   readonly name: string;
   readonly topicId: string;

@@ -70,7 +70,7 @@ function verifyMembers(group: ClassicGroup): void {
   }
 }
 
-/** The member has a running session, or waits for a response that will start one. */
+/** Whether the member has a running session, or waits for a response that will start the session. */
 function isWatched(member: Member): boolean {
   if (member.session.dueMs !== Infinity) return true;
   return !member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null);

@@ -5,7 +5,10 @@ import { type Refusal, refuse } from "../group/consumer/refusals.ts";
 import { RecordState } from "./types.ts";
 import { NO_CHANGE, type Window } from "./window.ts";
 
-/** With Kafka's numbers. A gap is an acquired offset without a record, such as a transaction marker. */
+/**
+ * The acknowledgement types, with Kafka's numbers. A gap is an acquired offset without a record, such as a transaction
+ * marker.
+ */
 export const AcknowledgeType = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const;
 
 export interface AcknowledgementBatch {
@@ -34,7 +37,7 @@ export interface Acknowledged {
   readonly reason: string | null;
 }
 
-/** The ranges of a batch that have one type each, from `startOffset` on. */
+/** Splits a batch into ranges with a single acknowledge type, starting at `startOffset`. */
 export function* rangesOf(batch: AcknowledgementBatch, startOffset: number): Generator<Acknowledged> {
   const { firstOffset, lastOffset, acknowledgeTypes: types, reason = null } = batch;
   for (let from = 0, to = 1; from < types.length; from = to++) {

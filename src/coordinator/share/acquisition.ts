@@ -21,7 +21,7 @@ export interface Demand {
 export interface OfferedBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** Whether it belongs to an aborted transaction that the group must not see. */
+  /** Whether the batch belongs to an aborted transaction that the group must not see. */
   readonly isAborted: boolean;
   /** Opens the batch. Only called for groups with due times or order by key. */
   records(): readonly OfferedRecord[];
@@ -48,8 +48,8 @@ const MAX_BLOCKED = 40_000;
 const MAX_DELAYED = 20_000_000;
 
 /**
- * How many more records may be locked. Kafka limits the whole span from the start offset, including finished records.
- * Where records may wait, only locked or ready records count.
+ * How many more records may be locked. Kafka applies the limit to the whole span from the start offset, including
+ * finished records. If the settings allow records to wait, only locked and ready records count.
  */
 export function roomOf(window: Window, settings: ShareSettings): number {
   if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
@@ -66,7 +66,7 @@ function hasMemory({ keys, delayed }: Window): boolean {
   return keys.offsets.size < MAX_BLOCKED && delayed.offsets.size < MAX_DELAYED;
 }
 
-/** The first offset from `from` on that a fetch should read; null when the limit of locks allows none. */
+/** The first offset at or after `from` that a fetch should read; null if the lock limit allows no more records. */
 export function nextOffset(
   window: Window,
   settings: ShareSettings,
@@ -84,20 +84,23 @@ export class Acquisition {
   readonly ranges: AcquiredRange[] = [];
   /** The number of acquired offsets. */
   count = 0;
-  /** Whether offsets were finished without a delivery, because the log has no records for the group there. */
+  /**
+   * Whether any offsets were marked as finished without delivery, because the log has no records for the group at those
+   * offsets.
+   */
   hasSkipped = false;
   readonly #window: Window;
   readonly #settings: ShareSettings;
   readonly #demand: Demand;
   readonly #budget: number;
-  /** Once false, it stays false: skipping unread records would break the order of keys. */
+  /** Once false, it stays false. Otherwise unread records could be skipped, which would break the order by key. */
   #hasRoom = true;
   /** The offset after the last offered batch. */
   #position = 0;
   /** The unit of the last acquired range, and how many of its records were acquired. */
   #unit: Unit | null = null;
   #ofUnit = 0;
-  /** The number of records of that unit to acquire, once they have failed often. */
+  /** The maximum number of records to acquire from that unit. Applies once its records have failed often. */
   #throttle = Infinity;
   /** The last new unit, which the next batch may extend. */
   #open: { readonly unit: Unit; readonly count: number; last: number } | null = null;
@@ -139,7 +142,7 @@ export class Acquisition {
     return this.count < this.#budget || this.#continuesUnit(offset);
   }
 
-  /** Takes the next batch of the log; returns whether records of it were acquired. */
+  /** Processes the next batch of the log. Returns whether any of its records were acquired. */
   offer(batch: OfferedBatch, now: Moment): boolean {
     const { firstOffset, lastOffset } = batch;
     const before = this.count;
@@ -266,7 +269,8 @@ export class Acquisition {
 
   /**
    * How many records of a run may be acquired. A record that crashes its worker also fails all other records of the
-   * fetch. So records that have failed often are delivered in ever smaller parts, and alone on the last attempt.
+   * fetch. So records that have failed often are delivered in smaller and smaller groups, and one by one on the last
+   * attempt.
    */
   #allowance({ unit, count }: Run): number {
     const { deliveryLimit } = this.#settings;

@@ -1,6 +1,6 @@
 /**
- * The records that wait for their due time, in the order of due time and then of offset. There may be millions, so they
- * are a binary heap in typed arrays: twelve bytes each, with 48 bits for the time and 48 for the offset.
+ * The records that wait for their due time, ordered by due time and then by offset. There may be millions, so they are
+ * stored as a binary heap in typed arrays. Each entry takes twelve bytes: 48 bits for the time and 48 for the offset.
  */
 
 import { OffsetSet } from "./offset_set.ts";
@@ -17,7 +17,7 @@ export function isDueBefore(dueMs: number, offset: number, otherMs: number, othe
 }
 
 export class DelayedRecords {
-  /** An offset that is deleted here stays in the heap until it is at the top. */
+  /** Deletion is lazy: an offset that is deleted from this set stays in the heap until it reaches the top. */
   readonly offsets = new OffsetSet();
   /** Three words for each entry: the low bits of the time, those of the offset, and the high bits of both. */
   readonly #chunks: Uint32Array[] = [];

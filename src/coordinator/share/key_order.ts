@@ -3,7 +3,7 @@
 import { Deque } from "../../core/collections/deque.ts";
 import { OffsetSet } from "./offset_set.ts";
 
-/** A blocked record. Its delivery count is above 0 only if it was delivered before the order was turned on. */
+/** A blocked record. Its delivery count is above 0 only if it was delivered before ordering by key was enabled. */
 export interface Blocked {
   readonly offset: number;
   readonly count: number;
@@ -27,7 +27,7 @@ export class KeyOrder {
     return false;
   }
 
-  /** The first record of a key is finished; returns the next one, which is no longer blocked. */
+  /** Called when the first record of a key is finished. Unblocks and returns the next record of that key. */
   finish(key: number): Blocked | undefined {
     const queue = this.#queues.get(key);
     for (let next = queue?.takeFirst(); next !== undefined; next = queue?.takeFirst()) {

@@ -3,8 +3,9 @@
  * promise, timer or clock. After each call the driver stores {@link SharePartition.takeWrite}, writes
  * {@link SharePartition.deadLetters} and sets a timer for {@link SharePartition.nextDeadlineMs}.
  *
- * Acquiring stores nothing. Every other change takes effect when it is stored; until then its records are neither
- * delivered nor acknowledged again. One write is in flight at a time, and the next one has all changes since.
+ * Acquisitions are not stored. Every other change takes effect only once it is stored. Until then its records cannot be
+ * delivered or acknowledged again. Only one write is in flight at a time, and the next write contains all changes made
+ * in the meantime.
  */
 
 import type { Refusal } from "../group/consumer/refusals.ts";
@@ -37,14 +38,16 @@ export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRej
 
 /** A checkpoint is written when the stored ranges have grown by this many. */
 const CHECKPOINT_RANGES = 8_000;
-/** Due records are made ready only up to this many runs; the rest stay delayed, where they use less memory. */
+/**
+ * The maximum number of runs to make ready. Further due records stay in the delayed heap, where they use less memory.
+ */
 const READY_RUNS = 500;
 /** The longest wait for a due time, because the wall clock may jump. */
 const CLOCK_CHECK_MS = 1_000;
 const MAX_REASON_LENGTH = 1_000;
 
 export class SharePartition {
-  /** The driver replaces them when the configs change. */
+  /** The driver replaces these settings when the configs change. */
   settings: ShareSettings;
   readonly #window: Window;
   /** A copy of the stored ranges, kept when the ranges can grow without limit. */
@@ -55,7 +58,7 @@ export class SharePartition {
   /** No lock expires and no back-off ends before this time. */
   #nextDueMs = Infinity;
 
-  /** `stored` has a start offset. A back-off is not stored, so it starts again. */
+  /** `stored` must have a start offset. Back-offs are not stored, so they restart here. */
   constructor(stored: StoredState, settings: ShareSettings, now: Moment) {
     this.settings = settings;
     this.#window = restoreWindow(stored);
@@ -75,7 +78,7 @@ export class SharePartition {
     return nextOffset(this.#window, this.settings);
   }
 
-  /** The numbers of locked records, and of those that wait for a due time, a back-off or their key. */
+  /** The number of locked records, and the number of records that wait for a due time, a back-off or their key. */
   get counts(): { readonly acquired: number; readonly waiting: number } {
     const window = this.#window;
     return {
@@ -85,21 +88,21 @@ export class SharePartition {
     };
   }
 
-  /** Starts to acquire records. The driver calls {@link onAcquired} after each read that it has offered. */
+  /** Starts to acquire records. After offering the batches of each read, the driver calls {@link onAcquired}. */
   acquire(demand: Demand): Acquisition {
     return new Acquisition(this.#window, this.settings, demand);
   }
 
   onAcquired({ count, hasSkipped }: Acquisition, now: Moment): void {
     if (count > 0) this.#nextDueMs = Math.min(this.#nextDueMs, now.monotonicMs + this.settings.lockMs);
-    // Without this write the lag would include the skipped offsets.
+    // Forces a write after offsets were skipped. Otherwise the lag would include them.
     this.#mustWrite ||= hasSkipped && count === 0;
     this.#takeDue(now);
   }
 
   /**
-   * Applies all of a member's acknowledgements or none, except that renewals before an invalid range stay. Returns the
-   * error, or whether the response must wait for the next write.
+   * Applies either all of a member's acknowledgements or none. The exception is renewals before an invalid range, which
+   * stay applied. Returns the error, or else whether the response must wait for the next write.
    */
   acknowledge(member: string, batches: readonly AcknowledgementBatch[], now: Moment): Refusal | boolean {
     const window = this.#window;
@@ -137,7 +140,7 @@ export class SharePartition {
   /** When {@link tick} has something to do, on the monotonic clock. */
   nextDeadlineMs(now: Moment): number {
     const waitMs = this.#window.delayed.nextDueMs - now.wallMs;
-    // Records that are due already become ready when others are acquired or finished.
+    // Records that are already due need no timer: they become ready when other records are acquired or finished.
     const delayedMs = waitMs === Infinity
       ? Infinity
       : waitMs <= 0
@@ -202,7 +205,10 @@ export class SharePartition {
     return { ...write, ...checkpointOf(window) };
   }
 
-  /** A write has ended. If it failed, its records are as before, and their locks may expire. */
+  /**
+   * Called when a write has ended. If the write failed, its records keep their previous state, and their locks may
+   * expire.
+   */
   onWritten(write: StateWrite, isStored: boolean, now: Moment): void {
     this.#isWriting = false;
     if (isStored && write.checkpoint !== null) {
@@ -213,7 +219,7 @@ export class SharePartition {
       if (!run.isSent || (isStored && isFinal(run.next))) continue;
       run.isSent = false;
       if (isStored) this.#apply(run, now);
-      // Its dead letter exists, and must not be written again.
+      // The run's dead letter has already been written, and must not be written again.
       else if (run.state === RecordState.ARCHIVING) this.#mustWrite = true;
       else {
         run.next = NO_CHANGE;
@@ -282,7 +288,9 @@ export class SharePartition {
     this.#nextDueMs = Math.min(this.#nextDueMs, dueMs);
   }
 
-  /** Makes the delayed records that are due ready. With order by key, they are read again to get their keys. */
+  /**
+   * Moves due records from delayed to ready. With ordering by key, they are read from the log again to get their keys.
+   */
   #takeDue(now: Moment): void {
     const window = this.#window;
     const { delays, ordersKeys } = this.settings;

@@ -1,11 +1,11 @@
 /**
- * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932): it stores the states
+ * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932). It stores the states
  * that partition leaders send. It is driven as group/group_shard.ts describes.
  *
- * A request changes the state in memory at once, and gets its response when that state is in the log. After a failed
- * append the log is incomplete, so the next request for that state writes a snapshot.
+ * A request changes the state in memory at once, and gets its response when that state is in the log. A failed append
+ * leaves the log incomplete, so the next request for that state writes a snapshot.
  *
- * The log is not compacted. Old states get new snapshots, and the driver deletes the records before the oldest
+ * The log is not compacted. Instead, old states get new snapshots, and the driver deletes the records before the oldest
  * snapshot.
  */
 
@@ -38,7 +38,7 @@ export interface StateConfig {
 
 export interface StateSources {
   readonly topics: () => TopicsImage;
-  /** The end of the shard's log: no record that is still to be appended has a lower offset. */
+  /** The end offset of the shard's log. Every future record gets this offset or a higher one. */
   readonly endOffset: () => number;
 }
 
@@ -147,7 +147,7 @@ export class StateShard {
     const isRead = request.type === "read" || request.type === "summary";
     const response = isRead && state !== undefined ? describe(state, request.type === "read") : stateError(0);
     const onSettled: OnSettled = (errorCode) => {
-      // An earlier append has failed, so the log does not have all that was read.
+      // An earlier append has failed, so part of the state that was read is missing from the log.
       const code = isRead && this.#incomplete.has(name)
         ? errorCode || ErrorCode.COORDINATOR_NOT_AVAILABLE
         : errorCode;
@@ -158,7 +158,7 @@ export class StateShard {
     else pending.waiters.push(onSettled);
   }
 
-  /** The record that a valid request needs; null when the log has, or will have, all of its state. */
+  /** The record to append for a valid request; null if the log already has, or will have, the whole state. */
   #recordFor(request: StateRequest, name: string): StateRecord | null {
     const { key } = request;
     const state = this.#states.get(name);
@@ -190,7 +190,8 @@ export class StateShard {
   }
 
   /**
-   * An update, or a snapshot when one is due. Writes may arrive late, so the start offset and the count never decrease.
+   * Builds an update record, or a snapshot if one is due. Writes may arrive late, so the start offset and the count are
+   * never lowered.
    */
   #recordOf(state: State, leaderEpoch: number, write: StateWrite): StateRecord {
     const { key, snapshotEpoch } = state;
@@ -238,7 +239,7 @@ export class StateShard {
       return void this.#states.set(name, { ...value, key: record.key, batches, updates: 0 });
     }
     const state = this.#states.get(name);
-    // The snapshot before this update was deleted from the log, so a newer one follows.
+    // Ignores an update whose snapshot was deleted from the log. A newer snapshot comes later in the log.
     if (state === undefined) return;
     const { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches } = record.value;
     state.leaderEpoch = Math.max(state.leaderEpoch, leaderEpoch);
@@ -273,7 +274,7 @@ export class StateShard {
     this.#inFlight.giveUp(monotonicMs);
     if (monotonicMs >= this.#snapshotsDueMs) {
       this.#snapshotsDueMs = monotonicMs + this.#config.coldSnapshotIntervalMs;
-      // These topics were deleted while no broker had this shard loaded.
+      // Deletes the states of topics that were deleted while no broker had this shard loaded.
       this.#deleteStates((topicId) => !this.#sources.topics().byId.has(topicId));
       this.#snapshotColdStates();
     }

@@ -4,7 +4,10 @@ import { StateBatches } from "./state_batches.ts";
 import { isFinal, RecordState, type StateBatch, type StoredState } from "./types.ts";
 import { newRun, NO_CHANGE, type Run, Window } from "./window.ts";
 
-/** The window of a new leader: there are no locks, and offsets without a stored range were not delivered. */
+/**
+ * Rebuilds the window on a new leader. No records are locked, and offsets outside the stored ranges count as not
+ * delivered.
+ */
 export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): Window {
   const window = new Window(startOffset);
   const addGap = (end: number) => {

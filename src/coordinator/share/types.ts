@@ -23,9 +23,10 @@ export interface StateBatch {
 }
 
 /**
- * Sluice's short form of a state with too many ranges for one record. The stored ranges list the unfinished records
- * below `endOffset`, except those that wait for their due time: these have (due time, offset) at or after (`dueMs`,
- * `dueOffset`). All other records below `endOffset` are finished. Kafka ignores a checkpoint and delivers them again.
+ * Sluice's compact form of a state that has too many ranges for one record. Below `endOffset`, a record is unfinished
+ * in two cases: it is in a stored range, or it waits for its due time. Waiting records are not listed: their (due time,
+ * offset) is at or after (`dueMs`, `dueOffset`). All other records below `endOffset` are finished. Kafka ignores a
+ * checkpoint and delivers these finished records again.
  */
 export interface Checkpoint {
   readonly endOffset: number;
@@ -44,7 +45,7 @@ export interface StoredState {
 
 /** Changes of a stored state. With a checkpoint, the ranges replace all stored ones. */
 export interface StateWrite extends StoredState {
-  /** The finished records from the start offset on; lag is computed with it. -1 when unknown. */
+  /** The number of finished records at or after the start offset, used to compute the lag; -1 if unknown. */
   readonly deliveryCompleteCount: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The unfinished records of a share partition. Each offset below `endOffset` is in a run, or waits for its due time, or
- * is blocked by its key; otherwise it is finished and takes no memory.
+ * The unfinished records of a share partition. An unfinished offset below `endOffset` is in a run, waits for its due
+ * time, or is blocked by its key. Every other offset below `endOffset` is finished and takes no memory.
  */
 
 import { partitionPoint } from "../../core/collections/lists.ts";
@@ -35,7 +35,7 @@ export interface Run {
   next: number;
   /** Whether `next` is in the write that is in flight. */
   isSent: boolean;
-  /** For the dead letter: whether a worker rejected it, and the worker's reason. */
+  /** For the dead letter: whether a worker rejected the record, and the worker's reason. */
   isRejected: boolean;
   reason: string | null;
   /** Set when only the due times show which records are unfinished. */

@@ -24,7 +24,7 @@ export function stepAddPartitions(state: TransactionShardState, request: AddPart
   state.changeFor(request, transaction, next);
 }
 
-/** NONE when a producer is the current one of a transactional id; otherwise the error code. */
+/** Returns NONE if `producer` is the current producer of the transactional id; otherwise the error code. */
 export function checkProducer(current: TransactionState, producer: Producer): number {
   if (current.producerId !== producer.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
   return current.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED;

@@ -51,7 +51,7 @@ function complete(state: TransactionShardState, transaction: Transaction): void 
   const current = transaction.state;
   if (current === null || transaction.isChanging || !isEnding(current)) return;
   state.change(transaction, completed(current, state.now.wallMs), (errorCode) => {
-    // After a timeout the record is still in flight.
+    // A timeout needs no retry, because the record is still in flight.
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) return;
     state.incomplete.set(transaction, state.now.monotonicMs + RETRY_MS);
   });

@@ -1,7 +1,7 @@
 /**
- * EndTxn: the client, or the coordinator on its behalf, decides how a transaction ends. The response is sent as soon as
- * the decision is committed; the partitions get their markers afterwards. In the second protocol of KIP-890 the
- * response has the epoch of the next transaction.
+ * EndTxn: the client decides whether a transaction commits or aborts, or the coordinator decides for it. The response
+ * is sent as soon as the decision is committed; the partitions get their markers afterwards. With version 2 of the
+ * KIP-890 protocol, the response contains the epoch of the next transaction.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -10,7 +10,10 @@ import { type OnSettled, settledState, type Transaction, type TransactionShardSt
 import { completed, decided, fenced, hasOwnEpoch, isExhausted } from "./transitions.ts";
 import type { EndTransactionRequest, TransactionState } from "./types.ts";
 
-/** "end" if the transaction must end; otherwise an error code, which is NONE if it has already ended the same way. */
+/**
+ * "end" if the transaction must be ended now; otherwise an error code. The code is NONE if the transaction has already
+ * ended with the same outcome.
+ */
 type Verdict = number | "end";
 
 export function stepEndTransaction(state: TransactionShardState, request: EndTransactionRequest): void {
@@ -38,7 +41,8 @@ function judge(current: TransactionState, request: EndTransactionRequest): Verdi
 }
 
 /**
- * The second protocol: the epoch shows whether the request is for this transaction or is a retry for the previous one.
+ * Validates a request under transaction protocol version 2. The epoch shows whether the request is for this transaction
+ * or is a retry for the previous one.
  */
 function judgeWithEpochs(current: TransactionState, request: EndTransactionRequest): Verdict {
   const { producerId, producerEpoch, isCommit } = request;
@@ -53,8 +57,8 @@ function judgeWithEpochs(current: TransactionState, request: EndTransactionReque
     return isCommitted(current) === isCommit ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
   }
   if (!isCurrent) return ErrorCode.PRODUCER_FENCED;
-  // The client may not know whether its records began a transaction. An abort without a transaction at least gives it a
-  // new epoch.
+  // Allows an abort without an open transaction, because the client may not know whether its records began one. The
+  // abort at least gives the client a new epoch.
   return isCommit ? ErrorCode.INVALID_TXN_STATE : "end";
 }
 

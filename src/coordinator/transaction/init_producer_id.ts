@@ -51,8 +51,8 @@ function create(
 }
 
 /**
- * Whether the client is the current producer, or was the last one. Its epoch is checked later, except while a
- * transaction is open, which only the current producer may abort.
+ * Whether the client is the current producer or the previous one. The epoch is normally checked later. While a
+ * transaction is open it is checked here, because only the current producer may abort the transaction.
  */
 function isKnown(expected: Producer, current: TransactionState): boolean {
   if (current.status === "Ongoing" && expected.producerEpoch !== current.producerEpoch) return false;
@@ -68,7 +68,7 @@ function successor(
 ): TransactionState | number {
   const { producerId, producerEpoch, lastProducerEpoch } = current;
   if (expected !== null && expected.producerEpoch !== producerEpoch) {
-    // The response to the previous such request was lost, so it is repeated.
+    // This is a retry after a lost response, so the same response is sent again.
     if (expected.producerEpoch !== lastProducerEpoch) return ErrorCode.PRODUCER_FENCED;
     return renewed(current, { producerId, producerEpoch, lastProducerEpoch, timeoutMs }, now.wallMs);
   }

@@ -1,11 +1,11 @@
-/** The partitions of a transaction. They may be many, so a topic's name is kept once. */
+/** The partitions of a transaction. There may be many, so each topic name is stored only once. */
 
 export interface TopicPartition {
   readonly topic: string;
   readonly partition: number;
 }
 
-/** Several partitions of one topic, as messages and records have them. */
+/** Several partitions of one topic, in the format of messages and records. */
 export interface TopicPartitions {
   readonly topic: string;
   readonly partitions: readonly number[];

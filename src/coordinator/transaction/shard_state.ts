@@ -1,4 +1,7 @@
-/** The state of a transaction shard and the effects of the step that is running. The steps themselves are functions. */
+/**
+ * The state of a transaction shard, and the effects collected by the current step. The steps themselves are separate
+ * functions.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -31,7 +34,7 @@ export interface Transaction {
   readonly waiting: Set<Waiting>;
 }
 
-/** The state of a transaction, or null while it changes or ends: requests for it have to wait. */
+/** The state of a transaction, or null while it is changing or ending. Requests for it must wait during that time. */
 export function settledState({ state, isChanging }: Transaction): TransactionState | null {
   return state === null || isChanging || isEnding(state) ? null : state;
 }
@@ -52,7 +55,7 @@ interface InFlight {
   readonly onSettled: OnSettled;
 }
 
-/** How many requests may wait for one transaction; a client has one or two open. */
+/** The maximum number of requests that may wait for one transaction. A client has only one or two in flight. */
 const MAX_WAITING = 100;
 
 export class TransactionShardState {
@@ -161,7 +164,7 @@ export class TransactionShardState {
     });
   }
 
-  /** The appends up to this one are committed. Returns the transactions whose state has changed. */
+  /** Called when all appends up to `appendId` are committed. Returns the transactions whose state has changed. */
   onAppended(appendId: number): Transaction[] {
     const changed: Transaction[] = [];
     for (const [id, append] of this.#inFlight) {
@@ -197,7 +200,7 @@ export class TransactionShardState {
     else this.ongoing.delete(transaction);
   }
 
-  /** Lets a request wait until its transaction is no longer busy, but not for long. */
+  /** Parks a request until its transaction is no longer busy, with a short timeout. */
   wait(transaction: Transaction, request: TransactionRequest): void {
     if (transaction.waiting.size >= MAX_WAITING) {
       return this.refuse(request, ErrorCode.CONCURRENT_TRANSACTIONS);
@@ -207,7 +210,7 @@ export class TransactionShardState {
     transaction.waiting.add(waiting);
   }
 
-  /** Refuses a request that waits for a transaction, unless it has been answered since. */
+  /** Rejects a request that waits for a transaction, unless it has already received a response. */
   refuseWaiting(transaction: Transaction, request: TransactionRequest, errorCode: number): void {
     for (const waiting of transaction.waiting) {
       if (waiting.request !== request) continue;
@@ -217,7 +220,7 @@ export class TransactionShardState {
     }
   }
 
-  /** The requests that waited for transactions which have settled since; they may have to wait again. */
+  /** Removes and returns the waiting requests whose transactions are no longer busy. They may have to wait again. */
   takeSettled(): TransactionRequest[] {
     const requests: TransactionRequest[] = [];
     for (const transaction of this.#settled) {

@@ -16,7 +16,7 @@ export function abortOverdue(state: TransactionShardState): void {
   for (const transaction of state.ongoing) {
     const current = settledState(transaction);
     if (current === null || current.startMs + current.timeoutMs >= wallMs) continue;
-    // Without an available producer id none of the others can end either.
+    // Stops the sweep: if no producer id is available, the other transactions cannot end either.
     if (abort(state, transaction, current) !== ErrorCode.NONE) return;
   }
 }

@@ -78,7 +78,7 @@ export class TransactionShard {
     return verifyPartitions(this.#state.transactions.get(transactionalId)?.state ?? null, producer, topics);
   }
 
-  /** A transactional id; undefined when it is not known. */
+  /** Returns the summary of a transactional id; undefined if the id is unknown. */
   find(transactionalId: string): TransactionSummary | undefined {
     const transaction = this.#state.transactions.get(transactionalId);
     if (transaction === undefined || transaction.state === null) return undefined;

@@ -18,7 +18,7 @@ export function isExhausted(producerEpoch: number): boolean {
   return producerEpoch >= LAST_EPOCH;
 }
 
-/** Whether a transaction of this `transaction.version` ends with another epoch than it began. */
+/** Whether, with this `transaction.version`, the epoch changes when a transaction ends. */
 export function hasOwnEpoch(transactionVersion: number): boolean {
   return transactionVersion >= EPOCH_PER_TRANSACTION;
 }
@@ -50,7 +50,10 @@ export function created(producerId: number, timeoutMs: number, nowMs: number): T
   };
 }
 
-/** A client has (re)started or continues after an error; the epoch fences the process that had the id before. */
+/**
+ * The state after a client has (re)started or continues after an error. The new epoch fences the process that had the
+ * id before.
+ */
 export function renewed(
   state: TransactionState,
   next: {
@@ -91,7 +94,10 @@ export function extended(
   };
 }
 
-/** The end of the transaction is decided. `nextProducerId` is for a producer id whose epochs are used up, or -1. */
+/**
+ * The state after the outcome of the transaction is decided. `nextProducerId` replaces a producer id whose epochs are
+ * exhausted; otherwise it is -1.
+ */
 export function decided(
   state: TransactionState,
   end: { readonly isCommit: boolean; readonly transactionVersion: number; readonly nextProducerId: number },
@@ -121,7 +127,7 @@ export function fenced(
   nowMs: number,
 ): TransactionState {
   const aborted = decided(state, { isCommit: false, transactionVersion, nextProducerId }, nowMs);
-  // Without an epoch for each transaction, the next client cannot prove that it had the previous one.
+  // Without per-transaction epochs, the next client cannot prove that it had the previous epoch.
   return hasOwnEpoch(transactionVersion)
     ? aborted
     : { ...aborted, ...nextEpoch(state), lastProducerEpoch: -1 };

@@ -16,8 +16,8 @@ export interface TransactionConfig {
   /** How long a request may wait for the log. Kafka lets it wait for as long as a transaction may last. */
   readonly appendTimeoutMs: number;
   /**
-   * How long a request waits for a running change of its transaction, before it gets CONCURRENT_TRANSACTIONS. Kafka
-   * returns the error at once, and its clients lose 20 to 100 ms with each transaction.
+   * How long a request waits for a pending change of its transaction before it gets CONCURRENT_TRANSACTIONS. Kafka
+   * returns that error at once, which costs its clients 20 to 100 ms per transaction.
    */
   readonly conflictWaitMs: number;
 }
@@ -43,7 +43,7 @@ export type TransactionStatus =
 export interface TransactionState {
   readonly status: TransactionStatus;
   readonly producerId: number;
-  /** The id before the last change of state; -1 when there was none. */
+  /** The producer id before the last state change; -1 when there was none. */
   readonly previousProducerId: number;
   /** The producer id to use after this transaction completes, because the current id's epochs are exhausted; or -1. */
   readonly nextProducerId: number;
@@ -92,7 +92,10 @@ export interface EndTransactionRequest extends OfTransaction, Producer {
 
 export type TransactionRequest = InitProducerIdRequest | AddPartitionsRequest | EndTransactionRequest;
 
-/** The response to any request: the client's producer id and epoch from now on; both are -1 on an error. */
+/**
+ * The response to every type of request: the producer id and epoch that the client must use from now on. Both are -1 on
+ * an error.
+ */
 export interface TransactionResponse extends Producer {
   readonly errorCode: number;
 }
@@ -117,7 +120,10 @@ export interface TransactionRecord {
 
 export type TransactionAppend = ShardAppend<TransactionRecord>;
 
-/** Markers to write to the partitions of a transaction whose end is decided, until all have them. */
+/**
+ * The markers to write for a transaction whose outcome is decided. They are retried until every partition has its
+ * marker.
+ */
 export interface Markers {
   readonly transactionalId: string;
   readonly producer: Producer;

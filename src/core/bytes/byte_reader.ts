@@ -45,7 +45,7 @@ export class ByteReader {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
-  /** Starts again, perhaps with other bytes. Reusing a reader costs nothing, a new one a little. */
+  /** Resets the reader, optionally to other bytes. This avoids the small cost of creating a new reader. */
   restart(bytes: Uint8Array, from: number, to: number): void {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
@@ -112,11 +112,11 @@ export class ByteReader {
     const at = this.take(8);
     const high = this.#view.getInt32(at);
     const low = this.#view.getInt32(at + 4);
-    // Most values fit in 32 bits, and then stay machine integers.
+    // Fast path: most values fit in 32 bits, and the engine can keep those as machine integers.
     return high === low >> 31 ? low : high * TWO_POW_32 + (low >>> 0);
   }
 
-  /** An int64 with all its digits. */
+  /** Reads an int64 at full precision. */
   readLong(): Long {
     const value = this.readInt64();
     return Number.isSafeInteger(value) ? value : this.#view.getBigInt64(this.position - 8);
@@ -153,7 +153,7 @@ export class ByteReader {
   /** A zigzag varint of at most 64 bits. */
   readVarlong(): Long {
     const from = this.position;
-    // Most fit in one byte, and integer arithmetic is faster.
+    // Fast path: most values fit in one byte, and integer arithmetic is faster.
     const first = this.readUint8();
     if (first < 128) return (first >>> 1) ^ -(first & 1);
     let value = first & 127;
@@ -190,7 +190,10 @@ export class ByteReader {
     return decodeUtf8(this.#bytes, at, at + length);
   }
 
-  /** Reads a string that can be written again: as a record key, and in responses of every version. */
+  /**
+   * Reads a string and checks that it is short enough to be written again, as a record key and in responses of every
+   * version.
+   */
   #readLongUtf8(at: number, length: number): string {
     if (length <= MAX_STRING_BYTES) {
       const text = decodeUtf8(this.#bytes, at, at + length);
@@ -238,8 +241,8 @@ export class ByteReader {
   }
 
   /**
-   * The length of an array whose elements take at least `minElementBytes` each; -1 for a null array.
-   * Both the bytes that remain and the message's budget of elements bound it.
+   * Reads the length of an array whose elements take at least `minElementBytes` each; -1 for a null array. The length
+   * is checked against the remaining bytes and against the message's element limit.
    */
   readArrayLength(minElementBytes: number): number {
     return this.#checkedArrayLength(this.readInt32(), minElementBytes);

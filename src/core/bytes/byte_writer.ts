@@ -9,15 +9,16 @@ import { writeUuid } from "./uuid.ts";
 
 const TWO_POW_32 = 4294967296;
 
-/** Bytes that can be produced straight into their place: a file range that is read into the response buffer. */
+/**
+ * Bytes that can be written directly to their destination, such as a file range that is read into the response buffer.
+ */
 export interface BytesSource {
   readonly byteLength: number;
   /** Fills exactly `byteLength` bytes of `target` from its start. */
   writeTo(target: Uint8Array): void;
   /**
-   * Only for large bytes: returns a reference that stays valid until it is released, or null when that is impossible.
-   * The caller decides whether the bytes may stay in a file, and whether the file is preferred when they are in
-   * memory, too.
+   * Only for large data. Returns a reference that stays valid until it is released, or null if that is impossible.
+   * `mayBeFile` allows the bytes to stay in a file. `ratherFile` prefers the file even if the bytes are also in memory.
    */
   hold?(mayBeFile: boolean, ratherFile: boolean): HeldBytes | null;
 }
@@ -41,11 +42,11 @@ export class ByteWriter {
   #view: DataView;
   position = 0;
   /**
-   * Whether a string that is too long for brokers is the caller's mistake, as in client requests. If so, writing it
-   * throws a `UsageError`.
+   * Whether to throw a `UsageError` for a string that is too long for brokers. Set this where such a string is the
+   * caller's mistake, as in client requests.
    */
   refusesLongStrings = false;
-  /** The kinds of bytes that sources may hold instead of copying them here; none by default. */
+  /** Which bytes a source may pass by reference instead of copying them into this writer; none by default. */
   holding: "nothing" | "memory" | "memory, else files" | "memory and files" = "nothing";
   /** The held parts, in order; the caller releases them after writing. */
   held: HeldPart[] = [];
@@ -56,12 +57,12 @@ export class ByteWriter {
     this.#view = new DataView(this.#bytes.buffer);
   }
 
-  /** What has been written so far, as a view that the next write or reset may change. */
+  /** The bytes written so far, as a view that the next write or reset may change. */
   get written(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.position);
   }
 
-  /** The buffer: what has been written, up to {@link position}, and room for more. */
+  /** The whole buffer: the written bytes up to {@link position}, followed by free space. */
   get buffer(): Uint8Array<ArrayBuffer> {
     return this.#bytes;
   }
@@ -90,7 +91,8 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // A power of two, so that a buffer kept for reuse has as much room as the size limit for such buffers allows.
+    // Grows to a power of two, so that a buffer that is kept for reuse can reach the size limit for reused buffers
+    // exactly.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;
@@ -211,7 +213,7 @@ export class ByteWriter {
     this.#bytes.set(bytes, at);
   }
 
-  /** Appends bytes as they are, or lets a source fill its place. */
+  /** Appends raw bytes, or lets a source write its bytes directly into the buffer. */
   writeRawOrSource(value: Uint8Array | BytesSource): void {
     if (value instanceof Uint8Array) return this.writeRaw(value);
     if (this.holding !== "nothing") {
@@ -314,7 +316,10 @@ export class ByteWriter {
     return this.#reserve(1);
   }
 
-  /** Ends the part that began at `at`: puts its size in front, moving it when one byte is not enough. */
+  /**
+   * Ends the part that began at `at` and writes its size in front of it. Moves the part if the size needs more than one
+   * byte.
+   */
   endSized(at: number): void {
     assert((this.held.at(-1)?.at ?? 0) <= at, "what is preceded by its size is written as a whole");
     const size = this.position - at - 1;

@@ -1,4 +1,4 @@
-/** Reading and writing Kafka's primitive types: what nearly every layer needs, in one import. */
+/** Reads and writes Kafka's primitive types. Nearly every layer needs this, so it is a single import. */
 
 export { ByteReader, fitsString, MAX_ARRAY_ELEMENTS, MAX_STRING_BYTES } from "./byte_reader.ts";
 export { type BytesSource, ByteWriter, concatenate, type HeldBytes, type HeldPart } from "./byte_writer.ts";

@@ -8,8 +8,8 @@ export function javaHash(text: string): number {
 }
 
 /**
- * `items` in the iteration order of a HashMap with at least `leastSlots` slots (a power of two): by slot, then in
- * insertion order.
+ * Sorts `items` into the iteration order of a HashMap with at least `leastSlots` slots (a power of two): by slot, then
+ * by insertion order.
  */
 export function inMapOrder<T>(
   items: readonly T[],

@@ -17,8 +17,8 @@ export function toLong(value: bigint): Long {
 }
 
 /**
- * The number nearest to an int64. JavaScriptCore endlessly recompiles code that subtracts from the result of
- * `Number(...)` applied to a number.
+ * Converts an int64 to the nearest number. Avoids calling `Number(...)` on a number, because JavaScriptCore endlessly
+ * recompiles code that subtracts from such a result.
  */
 export function toNumber(value: Long): number {
   return typeof value === "number" ? value : Number(value);

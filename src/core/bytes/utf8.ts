@@ -9,7 +9,7 @@ const utf8Encoder = new TextEncoder();
 /** The maximum length of a text that is looked up in {@link recent}. */
 const REMEMBERED_LENGTH = 64;
 const RECENT_COUNT = 256;
-/** The short texts that were decoded last: every request repeats the same names, and creating strings is slow. */
+/** A cache of recently decoded short strings. Every request repeats the same names, and creating strings is slow. */
 const recent: string[] = new Array(RECENT_COUNT).fill("");
 
 /** Decodes UTF-8; malformed sequences become U+FFFD, as Java does it. */

@@ -14,7 +14,7 @@ export const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA" as Uuid;
 export const METADATA_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
 
 const RECENT_COUNT = 256;
-/** The ids that were read last, and their bytes: every request repeats the ids of the same topics. */
+/** A cache of recently read ids and their bytes. Every request repeats the ids of the same topics. */
 const recent: Uuid[] = new Array(RECENT_COUNT).fill(ZERO_UUID);
 const recentBytes = new Uint8Array(RECENT_COUNT * 16);
 
@@ -73,7 +73,7 @@ export function javaUuid(bytes: Uint8Array): string {
   return toHex(bytes).replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-/** A random UUID in this form: Kafka puts one into member ids. */
+/** A random UUID in Java's 36-character form, as Kafka uses it in member ids. */
 export function javaUuidFromRandom(randomBytes: (length: number) => Uint8Array): string {
   return javaUuid(asVersion4(randomBytes(16)));
 }
@@ -91,7 +91,8 @@ export function parseUuid(text: string): Uuid {
   if (!/^[A-Za-z0-9_-]{22}$/.test(text)) {
     throw new DecodeError(`invalid uuid "${text}": expected 22 characters of base64url`);
   }
-  // The last character has four unused bits: another spelling of the same id must not count as a different id.
+  // Normalizes the id. The last character has four unused bits, so one id has several spellings, and they must compare
+  // as equal.
   const bytes = new Uint8Array(16);
   writeUuid(text, bytes);
   return uuidFromBytes(bytes);

@@ -10,8 +10,9 @@ export function isSameList<T>(one: ArrayLike<T>, other: ArrayLike<T>): boolean {
 const MAX_WITH_DUPLICATES = 32;
 
 /**
- * Removes duplicates from a long list of requested items, so that a response cannot grow beyond the existing data.
- * Kafka responds to each duplicate, so a short list keeps its duplicates. Items with the same key are equal.
+ * Removes duplicates from a long list of requested items, so that a response cannot be larger than the existing data. A
+ * short list keeps its duplicates, because Kafka responds to each duplicate. Items with the same key count as
+ * duplicates.
  */
 export function eachOnce<T>(asked: readonly T[], keyOf: (one: T) => unknown = (one) => one): T[] {
   if (asked.length <= MAX_WITH_DUPLICATES) return [...asked];
@@ -41,8 +42,8 @@ export function addTo<K, T>(lists: Map<K, T[]>, key: K, one: T): void {
 }
 
 /**
- * A binary search for the first of `count` items for which `isBefore` is false. It must be true for all items before
- * that one.
+ * Binary search: finds the first of `count` items for which `isBefore` is false. `isBefore` must be true for all
+ * earlier items.
  */
 export function partitionPoint(count: number, isBefore: (index: number) => boolean): number {
   let low = 0;

@@ -3,8 +3,8 @@
 import { assert } from "../assert.ts";
 
 /**
- * Entries live in two generations. A lookup moves its entry to the young one. The first `set` after each period drops
- * the old generation and starts a new one, so an entry outlives its last use by one period at least.
+ * Entries live in two generations. A lookup moves its entry to the young generation. The first `set` after each period
+ * drops the old generation and starts a new one. So an entry is kept for at least one period after its last use.
  */
 export class RecentMap<Key, Value> {
   readonly #periodMs: number;

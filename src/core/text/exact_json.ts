@@ -31,7 +31,7 @@ export class WrittenNumber {
   }
 }
 
-/** Valid JSON that {@link printExact} writes as it is, so that nobody has to parse it. */
+/** Valid JSON that {@link printExact} writes unchanged, so that it does not have to be parsed. */
 export class WrittenJson {
   readonly utf8: Uint8Array;
 
@@ -68,7 +68,7 @@ export function longOf(value: unknown): Long | null {
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
   const number = Number(value.text);
-  // A double drops the fraction of 1e-400 and of 1.0000000000000000001.
+  // Checks the digits in the text, because a double would lose the fraction of 1e-400 or 1.0000000000000000001.
   const [, whole = "", fraction = "", exponent = 0] = /(\d+)\.?(\d*)(?:e(.+))?/i.exec(value.text) ?? [];
   const hasFraction = /[1-9]/.test((whole + fraction).slice(Math.max(0, whole.length + Number(exponent))));
   return parseLong(value.text) ?? (Number.isSafeInteger(number) && !hasFraction ? number : null);
@@ -124,7 +124,10 @@ class Parser {
     return typeof value === "number" && String(value) !== word ? new WrittenNumber(word) : value;
   }
 
-  /** The first character of the next value, name or closing bracket. Commas and colons add no information in JSON. */
+  /**
+   * Skips to the next value, name or closing bracket, and returns its first character. Commas and colons are skipped,
+   * because they add no information in JSON.
+   */
   #next(): string {
     for (;; this.#at++) {
       const character = this.#text[this.#at]!;

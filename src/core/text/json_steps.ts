@@ -7,7 +7,7 @@ import { checkNesting, endOfString, parseDigits, setField } from "./exact_json.t
 
 /** About how much is parsed in one step, in characters: a millisecond or two. */
 const STEP_CHARACTERS = 65_536;
-/** Text that is nested deeper than this is not split, because each level is scanned once more. */
+/** Text that is nested deeper than this is not split, because each level of splitting scans the text again. */
 const CUT_LEVELS = 4;
 
 /** Parses like `parseExact`, with the same errors. */
@@ -52,7 +52,7 @@ function* addFields(target: object, piece: string, level: number): Generator<voi
   setField(target, name, yield* valueIn(piece.slice(colon + 1), level));
 }
 
-/** Whether a piece is a single large item: a piece of small items is never this long. */
+/** Whether a piece is a single large item. A piece made of small items never gets this long. */
 function isSingle(piece: string): boolean {
   return piece.length > 2 * STEP_CHARACTERS;
 }
@@ -75,7 +75,10 @@ function isSpace(code: number): boolean {
   return code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
 }
 
-/** Splits the text between brackets at commas: small items together, and each large one separately. */
+/**
+ * Splits the text between brackets at commas. Small items are grouped into one piece, and each large item is its own
+ * piece.
+ */
 function* piecesOf(text: string): Generator<string> {
   /** The start of the next piece, and the start of the item that is being scanned. */
   let start = 0;

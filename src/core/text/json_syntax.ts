@@ -2,7 +2,9 @@
 
 import { endOfString } from "./exact_json.ts";
 
-/** Words such as " at line 3, column 7" for a text of several lines; otherwise nothing. */
+/**
+ * Returns the error position, such as " at line 3, column 7", if the text has several lines; otherwise an empty string.
+ */
 export function placeOfError(text: string): string {
   const at = text.trim().includes("\n") ? errorAt(text) : null;
   if (at === null) return "";

@@ -20,7 +20,7 @@ export function parseMoment(text: string): number | null {
   const moment = new Date(0);
   moment.setUTCFullYear(year!, month! - 1, day!);
   moment.setUTCHours(hour!, minute!, second!, ms);
-  // A date that does not exist becomes the day, hour or minute after it.
+  // Detects a date that does not exist: `Date` rolls it over into the next day, hour or minute.
   const isReal = moment.getUTCMonth() === month! - 1 && moment.getUTCDate() === day! &&
     moment.getUTCHours() === hour! && moment.getUTCMinutes() === minute! &&
     moment.getUTCSeconds() === second!;

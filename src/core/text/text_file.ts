@@ -27,14 +27,17 @@ export function savedText(name: string, bytes: Uint8Array): string {
 }
 
 /**
- * Like `textOfFile`, but falls back to one byte per character: for files where that encoding occurs only in comments,
- * or where Java expects it.
+ * Like `textOfFile`, but falls back to one byte per character. Use it for files in which that encoding affects only
+ * comments, or for which Java expects that encoding.
  */
 export function anyText(bytes: Uint8Array): string {
   return textOfFile(bytes) ?? latin1Of(bytes);
 }
 
-/** Why a line is not JSON: the parser's message, or that it contains all lines of a file saved by an old program. */
+/**
+ * Explains why a line is not valid JSON. Returns the parser's message, or a hint that an old program saved the file
+ * with line endings that make it one line.
+ */
 export function notJson(line: string, error: unknown): string {
   return /\}\s*\r\s*\{/.test(line)
     ? "this file has CR line endings; save it with LF or CRLF"
@@ -42,7 +45,8 @@ export function notJson(line: string, error: unknown): string {
 }
 
 /**
- * The position (0 or 1) of the low byte in each pair, if every second byte at the start is zero; null if not UTF-16.
+ * Detects UTF-16 by checking whether every second byte at the start is zero. Returns the position (0 or 1) of the low
+ * byte in each pair, or null if the text is not UTF-16.
  */
 function lowByteOfPairs(bytes: Uint8Array): 0 | 1 | null {
   const sample = bytes.subarray(0, Math.min(SAMPLE_BYTES, bytes.length & ~1));

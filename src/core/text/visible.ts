@@ -1,6 +1,6 @@
 /**
- * Makes text from outside safe for terminals and logs. A name can contain characters that clear the screen, add lines
- * or reverse the text beside it. They are shown as JSON escapes, so that JSON stays the same JSON.
+ * Makes untrusted text safe for terminals and logs. A name can contain characters that clear the screen, add lines or
+ * reverse the surrounding text. These characters are shown as JSON escapes, so JSON text keeps its meaning.
  */
 
 /** C0, C1 and DEL, marks that change the direction of text, and the separators of lines and paragraphs. */

@@ -1,6 +1,7 @@
 /**
  * A limit in bytes per second: a token bucket with the configured rate and a capacity of one second. A transfer may
- * overdraw the bucket, and later transfers repay the debt; otherwise a batch larger than the bucket could never pass.
+ * overdraw the bucket, and later transfers repay the debt. Without that, a batch larger than the bucket could never
+ * pass.
  */
 
 /** Rates of this value or more, such as the largest long, mean no limit. */

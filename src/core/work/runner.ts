@@ -1,5 +1,6 @@
 /**
- * Runs long work in steps, so that other requests are served in between. Only this file knows how long a turn may be.
+ * Runs long work in steps, so that other requests are served in between. This is the only file that sets the length of
+ * an event loop turn.
  */
 
 import type { Steps } from "./steps.ts";
@@ -27,15 +28,19 @@ export interface Loop {
     yield(): Promise<void>;
     /** Records how long turns took. */
     readonly turns?: Turns;
-    /** Only where computing takes no time, as in the simulator: reports steps, and returns their duration in ms. */
+    /**
+     * Present only where computation takes no real time, as in the simulator. Takes a number of steps and returns their
+     * simulated duration in ms.
+     */
     work?(steps: number): number;
   };
 }
 
 /**
- * The information about clients that background work needs, so as not to delay them. Short turns would be enough if the
- * process had its own core. On a shared core, the operating system makes a process that never sleeps wait for many
- * milliseconds at a time, and its clients wait too. So the work pauses after each turn while there are clients.
+ * Information about client activity, which background work needs in order not to delay clients. Short turns would be
+ * enough if the process had its own core. On a shared core, the operating system suspends a process that never sleeps
+ * for many milliseconds at a time, and its clients wait too. So the work pauses after each turn while there are
+ * clients.
  *
  * Measured on two busy cores: without pauses the work did 300 MiB/s, and the p99 of produce requests rose from 1-5 ms
  * to 8-60 ms. With pauses it did 60 MiB/s, and the p99 rose from 1-4 ms to 3-6 ms.
@@ -46,7 +51,10 @@ interface Background {
   readonly timers: { sleep(delayMs: number): Promise<void> };
   /** True for work that falls behind and must not pause. */
   readonly isUrgent?: boolean;
-  /** For work that is soon followed by similar work, which must know whether clients were active in between. */
+  /**
+   * Shared between consecutive runs of similar work, so that each run knows whether clients were active since the
+   * previous one.
+   */
   readonly clients?: RecentClients;
 }
 
@@ -77,13 +85,16 @@ export class Stopped extends Error {
   override readonly name = "Stopped";
 }
 
-/** The work that the turns belong to, and its name in metrics. */
+/** Describes a piece of work that runs in turns, including its name in metrics. */
 export interface Work {
   readonly loop: Loop;
   readonly what: string;
   /** Given for work that no request waits for. */
   readonly background?: Background;
-  /** True for work that takes so long anyway that its request can wait for many short turns. */
+  /**
+   * Whether to use short turns. Set for work that takes long anyway, so that its request can afford to wait for many
+   * turns.
+   */
   readonly hasShortTurns?: boolean;
   /** True once the work is cancelled; checked whenever other work may have run. */
   readonly isStopped?: () => boolean;
@@ -91,10 +102,13 @@ export interface Work {
   readonly hold?: () => (() => void) | undefined;
 }
 
-/** The result of the steps: at once when they take little time; otherwise a promise, and other work runs in between. */
+/**
+ * Runs the steps. Returns the result directly if they finish quickly. Otherwise returns a promise, and lets other work
+ * run between the steps.
+ */
 export function runSteps<R>(steps: Steps<R>, work: Work): R | Promise<R> {
   const first = steps.next();
-  // Most work is done by now, and costs less than reading the clock.
+  // Fast path: most work finishes in its first step, and takes less time than reading the clock would.
   if (first.done === true) return first.value;
   const run = new Run(steps, work);
   const step = first.value instanceof Promise ? first : run.takeTurn(steps.next());
@@ -123,7 +137,10 @@ class Run<R> {
   #untilMs: number;
   /** When this turn began. */
   #startMs: number;
-  /** Steps since the last check of the clock, the number until the next check, and the time of the last one. */
+  /**
+   * The number of steps since the clock was last read, the number of steps until it is read again, and the time of the
+   * last reading.
+   */
   #taken = 0;
   #mayTake = 1;
   #lookedMs: number;
@@ -158,7 +175,7 @@ class Run<R> {
     return step;
   }
 
-  /** Takes all steps after `from`, in as many turns as they need. `onOver` is called after the last one. */
+  /** Runs all steps after `from`, in as many turns as they need. `onOver` is called after the last step. */
   async goOn(from: Step<R>, onOver?: () => void): Promise<R> {
     let step = from;
     try {
@@ -183,9 +200,10 @@ class Run<R> {
     } catch (error) {
       failure = { error };
     }
-    // Other work may or may not have run during the wait, so its time does not count for this work.
+    // The waiting time is not counted for this work, because other work may have run during the wait.
     this.#startMs = this.#lookedMs = clock.monotonicMs();
-    // Many requests may have waited for the same promise, and must not each take a full turn now.
+    // Does not start a fresh turn. Many requests may have waited for the same promise, and they must not each take a
+    // full turn now.
     if (awaited instanceof Promise && this.#isShort) {
       this.#untilMs += this.#startMs - fromMs;
     }

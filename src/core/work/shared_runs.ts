@@ -1,6 +1,6 @@
 /**
- * One run of a task for many callers. A run serves every call made before it began. A call made during a run may
- * concern something that the run has already passed, so it waits for the next run.
+ * Shares one run of a task among many callers. A run serves every call made before the run began. A call made during a
+ * run waits for the next run, because the current run may already have passed the part that the call needs.
  */
 export class SharedRuns {
   readonly #task: () => Promise<void>;

@@ -1,18 +1,19 @@
 /**
- * Long work is a generator that yields between its steps. The runner decides whether other work runs there ({@link
- * runSteps}).
+ * Long work is a generator that yields between its steps. At each yield, the runner decides whether to let other work
+ * run ({@link runSteps}).
  */
 
 /** Long work with the result `R`. `yield` allows other work to run; `yield promise` waits for the promise. */
 export type Steps<R> = Generator<Promise<unknown> | void, R, unknown>;
 
-/** Steps that wait for nothing, and so can all be taken in one turn. */
+/** Steps that never wait for a promise, so they can all run in one turn. */
 export type PlainSteps<R> = Generator<void, R, unknown>;
 
 /** Up to this many promises are waited for together. */
 const MOST_TOGETHER = 32;
 /**
- * Longer lists are processed in groups of this size, because each item takes memory and other work uses the same disk.
+ * Longer lists are processed in groups of this size, because each item takes memory and competes with other work for
+ * the disk.
  */
 const GROUP = 8;
 
@@ -28,8 +29,8 @@ export function* outcomeOf<R>(work: R | Promise<R> | Steps<R | Promise<R>>): Ste
 }
 
 /**
- * Applies `next` to the result of the work. If the work finished at once, no steps are created: they would cost more
- * than a small request.
+ * Applies `next` to the result of the work. If the work is already finished, no generator is created, because that
+ * would cost more than serving a small request.
  */
 export function andThen<R, T>(work: R | Steps<R>, next: (result: R) => T): T | Steps<T> {
   return isSteps(work) ? andThenInSteps(work, next) : next(work);

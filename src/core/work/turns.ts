@@ -1,6 +1,6 @@
 /**
- * Records how long turns of the event loop took, and for which work: there is one thread, so everything else waits
- * for the longest turn.
+ * Records how long event loop turns took, and which work ran in them. There is only one thread, so a long turn delays
+ * everything else.
  */
 
 /** Only turns of at least this many milliseconds are recorded under the name of their work. */
@@ -20,10 +20,7 @@ interface Turn {
   readonly endMs: number;
 }
 
-/**
- * The longest turns of the last minutes, by the work that took them: the name of an API, an HTTP path, or a task of
- * the node.
- */
+/** The longest turns of the last minutes, by kind of work: the name of an API, an HTTP path, or a task of the node. */
 export class Turns {
   #periodStartMs = 0;
   #before = new Map<string, number>();
@@ -33,7 +30,10 @@ export class Turns {
   readonly #nextTurn: ((task: () => void) => void) | null;
   #spentMs = 0;
 
-  /** `nextTurn` calls a task when this turn of the loop is over; without it, turns are not distinguished. */
+  /**
+   * `nextTurn` schedules a task for the end of the current event loop turn. Without it, this class cannot tell one turn
+   * from the next.
+   */
   constructor(nextTurn: ((task: () => void) => void) | null = null) {
     this.#nextTurn = nextTurn;
   }
@@ -54,8 +54,8 @@ export class Turns {
   }
 
   /**
-   * Explains why a timer for `dueMs` fired at `nowMs`. The longest unexplained time is recorded as unknown. Must be
-   * called at regular intervals.
+   * Accounts for the delay of a timer that was due at `dueMs` and fired at `nowMs`. The longest period without recorded
+   * work is recorded as unknown. Must be called at regular intervals.
    */
   explain(dueMs: number, nowMs: number): void {
     let explainedToMs = dueMs;

@@ -41,7 +41,7 @@ interface Asset {
 
 let assets: ReadonlyMap<string, () => Asset> | undefined;
 
-/** The files by their public names. All but the page have a hash of their contents in the name. */
+/** The files by their public names. Every name except that of the HTML page contains a hash of the file's contents. */
 function publish(): Map<string, () => Asset> {
   const published = new Map<string, () => Asset>();
   const renamed: (readonly [string, string])[] = [];
@@ -78,7 +78,10 @@ export function pageResponse(request: Request): Response {
   return respond(request, assetOf(PAGE)!, "no-cache");
 }
 
-/** A file that the page names; null when there is no such file. Its name changes with its contents. */
+/**
+ * The response for a file that the page references; null if there is no such file. The file's name changes with its
+ * contents.
+ */
 export function assetResponse(request: Request, name: string): Response | null {
   const asset = name === PAGE ? null : assetOf(name);
   return asset === null ? null : respond(request, asset, "public, max-age=31536000, immutable");

@@ -1,4 +1,4 @@
-/** The dashboard: a page at `/`, the files that it names, and the events that it shows. */
+/** The dashboard: a page at `/`, the files that the page references, and the events that it shows. */
 
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
@@ -31,7 +31,7 @@ export function registerDashboard(app: App, context: ConsoleContext, session: Se
 
 const compress = promisify(gzip);
 
-/** The last hour; compressed, because it is mostly digits. */
+/** Responds with the history of the last hour. It is compressed, because it consists mostly of digits. */
 async function historyResponse(
   { headers }: Request,
   { past, load }: ConsoleContext,

@@ -1,7 +1,7 @@
 /**
- * The data that the dashboard receives, as JSON in two server-sent events: `layout` when the page opens and whenever
- * the metadata change, `pulse` once a second with the changing values. Arrays in a pulse have the order of the layout
- * with the same `version`, so that names are not sent every second.
+ * The data that the dashboard receives, as JSON in two server-sent events. `layout` is sent when the page opens and
+ * whenever the metadata changes. `pulse` is sent once a second with the changing values. Arrays in a pulse follow the
+ * order of the layout with the same `version`, so that names need not be sent every second.
  */
 
 import type { OpenTransaction } from "../../admin/open_transactions.ts";
@@ -49,7 +49,7 @@ export interface Layout {
   readonly omittedTopics?: number;
 }
 
-/** First offset and high watermark of each partition of a topic; -1 when the leader does not answer. */
+/** First offset and high watermark of each partition of a topic; -1 when the leader does not respond. */
 export interface TopicOffsets {
   readonly starts: readonly number[];
   readonly ends: readonly number[];
@@ -131,7 +131,9 @@ export interface Pulse {
   readonly metadataOffset: number;
   /** By topic; null before the leaders have answered. */
   readonly offsets: readonly TopicOffsets[] | null;
-  /** When the leaders answered, in Unix milliseconds. With many partitions, offsets are not fetched for every pulse. */
+  /**
+   * When the leaders responded, in Unix milliseconds. With many partitions, offsets are not fetched for every pulse.
+   */
   readonly offsetsAtMs: number;
   /** Null when it has not changed since the last pulse. */
   readonly groups: readonly GroupPicture[] | null;
@@ -154,7 +156,7 @@ export interface Past {
   readonly series: Readonly<Record<string, readonly (number | null)[]>>;
 }
 
-/** The first request of the page: what it may show besides the cluster. */
+/** The response to the page's first request. It says which features the page may show besides the cluster. */
 export interface Session {
   /** Whether there is a failure laboratory, as with `sluice demo`. */
   readonly demo: boolean;

@@ -27,7 +27,7 @@ export class Sight {
     return { ...this.#layout, topics: this.#layout.topics.filter((_, index) => this.#isVisible[index]) };
   }
 
-  /** The same object when the user may see all of it. */
+  /** Filters a pulse. Returns the same object if the user may see all of it. */
   pulse(pulse: Pulse): Pulse {
     const sender = this.#sender;
     const groups = pulse.groups?.filter(({ groupId }) => sender.has(GroupRight.DESCRIBE, groupId)) ?? null;
@@ -68,7 +68,10 @@ export class Sight {
   }
 }
 
-/** Returns a test for the names of recorded series. Sums over topics are for users who may describe all of them. */
+/**
+ * Returns a filter for the names of recorded series. A sum over topics is visible only to users who may describe all
+ * those topics.
+ */
 export function seriesFilter(sender: Sender, names: readonly string[]): (series: string) => boolean {
   const topicOf = (series: string) => /^(?:in|end):([^/]+)|^out:([\w.-]+)>/.exec(series)?.slice(1).join("");
   const seesTopic = (topic: string | undefined) =>
@@ -76,7 +79,7 @@ export function seriesFilter(sender: Sender, names: readonly string[]): (series:
   const seesSums = sender.has(ClusterRight.DESCRIBE) && names.map(topicOf).every(seesTopic);
   return (series) => {
     const topic = topicOf(series);
-    // A group's name may contain ">", so `out:A>B` may be either kind.
+    // A group's name may contain ">", so `out:A>B` is ambiguous: the group may be `B` or `A>B`.
     const [, name] = /^(?:lag|out):(.+)$/s.exec(series) ?? [];
     const groups = name === undefined ? [] : [name.slice(name.indexOf(">") + 1), ...seesSums ? [name] : []];
     return (topic === undefined ? seesSums : seesTopic(topic)) &&

@@ -1,6 +1,6 @@
 /**
- * The open pages: the cluster is sampled once a second, however many pages are open, and not at all when none is. A
- * page that reads too slowly misses some events.
+ * Sends events to the open pages. The cluster is sampled once a second for all pages together, and not at all when no
+ * page is open. A page that reads too slowly misses some events.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -102,7 +102,7 @@ export class Watch {
     stopping?.removeEventListener("abort", wake);
   }
 
-  /** The node stops: its pages find another one. */
+  /** Closes all streams when the node stops, so that its pages reconnect to another node. */
   #end(): void {
     for (const { sink } of this.#watchers) sink.close();
     this.#watchers.clear();
@@ -116,7 +116,7 @@ export class Watch {
 
   #tell(sampler: Sampler, pulse: Pulse): void {
     const whole = { ...pulse, ...sampler.known };
-    // Most users see everything, and share the bytes.
+    // Caches the encoded events. Most users may see everything, so they can share the same bytes.
     const encoded = new Map<object, Uint8Array<ArrayBuffer>>();
     const send = ({ sink }: Watcher, name: string, data: object) => {
       if (!encoded.has(data)) encoded.set(data, eventBytes(name, data));

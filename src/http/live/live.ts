@@ -1,7 +1,7 @@
 /**
- * A snapshot of a node's activity: rates over the last seconds and the current state, as one plain object for the
- * dashboard. The node uses only its own data: traffic is that of partitions led here, groups are those coordinated
- * here. Brokers, controllers and leaders are those of the whole cluster.
+ * A snapshot of a node's activity for the dashboard: rates over the last seconds and the current state, as one plain
+ * object. The node uses only its own data. So traffic covers only the partitions that it leads, and groups only those
+ * that it coordinates. Brokers, controllers and leaders cover the whole cluster.
  */
 
 import type {
@@ -27,7 +27,7 @@ export interface TrafficRates {
   readonly recordsOutPerSecond: number;
 }
 
-/** One API, when it was used in the window. */
+/** The statistics of one API. Present only if the API was used in the window. */
 export interface LiveApi extends LatencyPercentiles {
   readonly name: string;
   readonly requestsPerSecond: number;
@@ -89,7 +89,7 @@ export interface LiveBroker {
 export type LiveQuorum = Omit<QuorumSample, "applyLagMs" | "elections" | "commitLatency">;
 
 export interface LiveProcess extends Pick<ProcessSample, "residentBytes" | "heapUsedBytes"> {
-  /** Of one core, over the window. */
+  /** CPU use over the window, as a percentage of one core. */
   readonly cpuPercent: number;
   /** The longest that the event loop kept a timer waiting in the window, in milliseconds. */
   readonly maxLoopDelayMs: number;

@@ -142,7 +142,7 @@ export class LiveRecorder {
     return this.#last;
   }
 
-  /** The sample that rates are measured from; adds the newest one to the list. */
+  /** Adds `now` to the list of samples, and returns the earlier sample from which rates are measured. */
   #before(now: CounterSample): CounterSample | null {
     this.#samples = this.#samples.filter((one, index, all) =>
       index === all.length - 1 || now.atMs - one.atMs <= WINDOW_MS
@@ -316,7 +316,7 @@ interface PlacedReplicas {
   readonly offline: number;
 }
 
-/** Counts them, one partition a step. */
+/** Counts the placed replicas, one partition per step. */
 function* placedReplicas(image: MetadataImage): Generator<void, PlacedReplicas> {
   const byBroker = new Map<number, { leaders: number; replicas: number; outOfSync: number }>();
   let offline = 0;

@@ -16,7 +16,7 @@ export function wantsPage({ method, headers }: Request): boolean {
   return method === "GET" && (headers.get("accept") ?? "").includes("text/html");
 }
 
-/** A path of this node relative to the requested one, because a proxy may have added a prefix. */
+/** Converts an absolute path into one that is relative to the request, because a proxy may have added a prefix. */
 export function relativePath(request: Request, path: string): string {
   const depth = pathOf(request.url).split("/").length - 2;
   return `${depth === 0 ? "./" : "../".repeat(depth)}${path.slice(1)}`;

@@ -110,7 +110,8 @@ export class Authenticator {
     const form = new URLSearchParams(await request.text());
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
-    // Read before the check, because a password that changes meanwhile is not the one that was checked.
+    // Reads the digest before the check. If the password changes during the check, the new password must not count as
+    // checked.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {
@@ -157,7 +158,8 @@ function unauthorized(request: Request, path: string, detail: string): Response 
     return new Response(null, { status: 303, headers: { location, "cache-control": "no-store" } });
   }
   const response = refusal(request, 401, detail);
-  // Without this, requests of a page's script would open the browser's own password dialog.
+  // Omits the challenge for browser requests. Otherwise a request from a page's script would open the browser's own
+  // password dialog.
   if (!request.headers.has("sec-fetch-mode")) {
     response.headers.set("www-authenticate", 'Basic realm="sluice", charset="UTF-8"');
   }

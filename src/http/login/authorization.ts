@@ -1,6 +1,6 @@
 /**
- * Checks the permissions of a request's sender. The node executes HTTP requests as its own principal, which may do
- * everything, so this check must come first.
+ * Checks the permissions of a request's sender. This check must come first, because the node executes HTTP requests as
+ * its own principal, which has all permissions.
  */
 
 import { type HttpHandler, type HttpRequestInfo, isEventStream } from "../../platform/http.ts";
@@ -113,7 +113,7 @@ function refuse(request: Request, principal: Principal, missing: readonly Need[]
   return refusalPage(lackOf(principal, missing), more);
 }
 
-/** The refusal for programs; without a login it says how to log in. */
+/** The error text for programs. If the sender is not logged in, the text explains how to log in. */
 function missingRightsText(principal: Principal, missing: readonly Need[]): string {
   const lack = lackOf(principal, missing);
   return principal === ANONYMOUS ? `${lack} ${LOGIN_HINT}` : lack;

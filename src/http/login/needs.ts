@@ -42,7 +42,7 @@ const NAMED_BY: Readonly<Record<number, string>> = {
   [ResourceType.TRANSACTIONAL_ID]: "transactionalId",
 };
 
-/** All permissions that a request needs; the escapes of its path must be valid. */
+/** All permissions that a request needs. The percent-escapes in `pathname` must be valid. */
 export function needsOf(method: string, pathname: string): readonly Need[] {
   // The schema registry checks permissions on topics itself, because its paths name subjects.
   if (isRegistryPath(pathname)) return [];

@@ -1,7 +1,7 @@
 /**
- * The sessions of browsers. The cookie contains only a random number, scripts cannot read it, and browsers send it
- * only with requests of this node's own pages (SameSite), so that other sites cannot use it. A session ends when the
- * password changes.
+ * Browser sessions. The cookie contains only a random number, and scripts cannot read it. Browsers send it only with
+ * requests from this node's own pages (SameSite), so other sites cannot use it. A session ends when the password
+ * changes.
  */
 
 import type { Clock, Random } from "../../platform/platform.ts";
@@ -20,8 +20,8 @@ export interface LoggedIn {
 }
 
 /**
- * A value that changes with the user's password; null when there is no such user. A login also passes the typed
- * password, for servers that store none.
+ * Returns a value that changes with the user's password; null for an unknown user. A login also passes the password
+ * that the user entered, for servers that store no passwords.
  */
 export type DigestOf = (name: string, password?: string) => string | null;
 

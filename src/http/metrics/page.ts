@@ -104,10 +104,10 @@ class Page {
     }
   }
 
-  /** The partitions with the most traffic since the start, when not all of them may be shown. */
+  /** Selects the partitions with the most traffic since the start, if there are more partitions than `limit`. */
   *#busiest(partitions: readonly PartitionSample[], limit: number): PlainSteps<readonly PartitionSample[]> {
     if (partitions.length <= limit) return partitions;
-    // There may be very many partitions, and plain numbers sort quickly.
+    // Sorts plain numbers, which is fast even with very many partitions.
     const weights = new Float64Array(partitions.length);
     for (const [index, { traffic }] of partitions.entries()) {
       weights[index] = traffic.bytesIn + traffic.bytesOut;
@@ -153,7 +153,7 @@ function sizeOf(groups: readonly GroupSample[]): number {
   return groups.reduce((sum, { partitions }) => sum + partitions.length, 0);
 }
 
-/** The partitions of groups that lag most, when not all of them may be shown. */
+/** Selects the group partitions with the largest lag, if there are more than `limit`. */
 function laggards(groups: readonly GroupSample[], limit: number): OfGroup[] {
   const count = sizeOf(groups);
   const least = count <= limit ? -Infinity : leastLagShown(groups, count, limit);
@@ -166,7 +166,7 @@ function laggards(groups: readonly GroupSample[], limit: number): OfGroup[] {
   return shown;
 }
 
-/** The lag of the last partition shown. There may be very many partitions, and plain numbers sort quickly. */
+/** The smallest lag that is still shown. Sorts plain numbers, which is fast even with very many partitions. */
 function leastLagShown(groups: readonly GroupSample[], count: number, limit: number): number {
   if (limit === 0) return Infinity;
   const lags = new Float64Array(count);
@@ -175,7 +175,7 @@ function leastLagShown(groups: readonly GroupSample[], count: number, limit: num
   return lags.sort()[count - limit]!;
 }
 
-/** The page. Groups that its reader may not see are left out. */
+/** Builds the metrics page. Groups that the requesting user may not see are left out. */
 export function metricsPage(
   context: HttpContext,
   format: MetricsFormat,

@@ -1,6 +1,6 @@
 /**
- * Shares one metrics page between concurrent requests: with thousands of partitions it is expensive, and monitors
- * that poll too fast would only delay each other.
+ * Shares one metrics page between concurrent requests. With thousands of partitions the page is expensive to build, and
+ * monitors that poll too fast would only delay each other.
  */
 
 import type { MetricsFormat } from "../../metrics/text.ts";
@@ -21,7 +21,7 @@ export class SharedPages {
     this.#write = write;
   }
 
-  /** A page that starts after this call, so that it has all current data. */
+  /** Returns a page whose build starts after this call, so that its data is current. */
   next(format: MetricsFormat): Promise<PagePieces> {
     const known = this.#next.get(format);
     if (known !== undefined) return known;

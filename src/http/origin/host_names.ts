@@ -15,8 +15,8 @@ export function isHost(host: string): boolean {
 }
 
 /**
- * Whether a Host header names this node. Addresses and localhost always do, because nobody can redirect them; `names`
- * lists the other accepted names.
+ * Whether a Host header names this node. IP addresses and localhost are always accepted, because nobody can redirect
+ * them. `names` lists the other accepted names.
  */
 export function isOurHost(host: string, names: readonly string[]): boolean {
   const name = HOST.exec(host)?.[1]?.toLowerCase();
@@ -28,8 +28,9 @@ export function isOurHost(host: string, names: readonly string[]): boolean {
 }
 
 /**
- * Suffixes that do not exist in public DNS: reserved ones (RFC 6761, 6762 with its appendix G, 8375), those of
- * Kubernetes, and the service names in our manifests and Kafka's, under which a StatefulSet's pods are named.
+ * Suffixes that do not exist in public DNS: reserved suffixes (RFC 6761, 6762 with its appendix G, 8375), Kubernetes
+ * suffixes, and the service names in our manifests and in Kafka's. The host names of a StatefulSet's pods end with such
+ * a service name.
  */
 const PRIVATE_ENDING =
   /(^|\.)(local|localhost|test|home\.arpa|internal|intranet|private|corp|home|lan|svc|sluice|kafka)$/;
@@ -37,8 +38,8 @@ const PRIVATE_ENDING =
 const PUBLIC_ENDING = /\.([a-z]+|xn--[a-z0-9-]+)$/;
 
 /**
- * Whether a Host header is a name that nobody can register, such as that of a service in Compose or Kubernetes.
- * Foreign pages cannot have such a host.
+ * Whether a Host header is a name that nobody can register, such as a service name in Compose or Kubernetes. A page
+ * from another site cannot have such a host.
  */
 export function isPrivateHost(host: string): boolean {
   const name = withoutDot(HOST.exec(host)?.[1]?.toLowerCase() ?? ".");

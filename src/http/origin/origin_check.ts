@@ -1,7 +1,7 @@
 /**
  * Checks the Host and Origin headers of every request, even without a login, because any web page in a user's browser
- * can send requests to this port. A page may point its own domain at 127.0.0.1 (DNS rebinding), so the Host must be
- * ours; a page may also send requests from its own origin (CSRF), so the origin must be ours too.
+ * can send requests to this port. The Host must be ours, because a page may point its own domain at 127.0.0.1 (DNS
+ * rebinding). The Origin must be ours too, because a page may send requests from its own origin (CSRF).
  */
 
 import type { HttpHandler } from "../../platform/http.ts";
@@ -31,7 +31,7 @@ export class OriginCheck {
     this.#options = options;
   }
 
-  /** Wraps a handler: it gets only requests that pass. */
+  /** Wraps a handler, so that it gets only requests that pass the checks. */
   before(handler: HttpHandler): HttpHandler {
     const check: HttpHandler = (request, info) => {
       try {
@@ -91,7 +91,8 @@ export class OriginCheck {
     if (origin !== null && (isOurOrigin(origin, headers, host) || this.#options.origins.includes(origin))) {
       return;
     }
-    // Preflight requests get a response; missing headers in it mean that the origin is rejected.
+    // A preflight request always gets a response. The browser treats missing CORS headers in that response as a
+    // rejection of the origin.
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,
@@ -101,10 +102,10 @@ export class OriginCheck {
   }
 }
 
-/** Whether the page is from the host of the request, or from the host that a proxy received. */
+/** Whether the origin matches the request's host, or the original host that a proxy has forwarded. */
 function isOurOrigin(origin: string, headers: Headers, host: string): boolean {
   const page = /^https?:\/\/(.+)$/.exec(origin)?.[1];
-  // No page can send X-Forwarded-Host to another origin without a preflight request (CORS).
+  // X-Forwarded-Host can be trusted here: no page can send it to another origin without a preflight request (CORS).
   return page !== undefined && (page === host || page === headers.get("x-forwarded-host"));
 }
 
@@ -118,7 +119,7 @@ function isHealth(url: string): boolean {
   return /^\/health(\/|$)/.test(pathOf(url));
 }
 
-/** Scrapers know the node by whatever name its network gives it. */
+/** Metrics are a special case, because scrapers may use any name that the network gives the node. */
 function isMetrics(url: string): boolean {
   return pathOf(url) === "/metrics";
 }

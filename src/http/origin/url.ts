@@ -1,7 +1,7 @@
 /**
- * Normalizes the URL of a request. Runtimes provide it in different forms, and two parsers may see two paths in the
- * same text: `/a/..\health` is `/health` to some. So it is parsed once, and login, permissions and routes use the
- * result.
+ * Normalizes the URL of a request. Runtimes provide it in different forms, and two parsers may read the same text as
+ * different paths: some read `/a/..\health` as `/health`. So the URL is parsed once, and login, permissions and routes
+ * all use the result.
  */
 
 /** URLs that every parser reads in the same way; nearly all URLs are like this. */
@@ -29,7 +29,7 @@ export function normalizedUrl(sent: string): string | null {
 
 /** The same request with another URL. */
 export function withUrl(url: string, { method, headers, body }: Request): Request {
-  // Not derived from the request itself, because Deno would print a warning about its signal.
+  // Builds the request from its parts. Copying the original request would make Deno print a warning about its signal.
   return new Request(url, { method, headers, body, duplex: "half" } as RequestInit);
 }
 

@@ -11,7 +11,10 @@ interface Target {
   readonly query: URLSearchParams;
 }
 
-/** The same request without a context in front of its path: the subjects in it are qualified instead. */
+/**
+ * Removes the context prefix from a request's path, and qualifies the subjects in the request with that context
+ * instead.
+ */
 export function inContext(path: string, query: URLSearchParams): Target {
   const match = /^\/contexts\/([^/]+)(\/.+)$/s.exec(path);
   if (match === null) return { path, query };
@@ -33,7 +36,7 @@ export function inContext(path: string, query: URLSearchParams): Target {
   return { path: parts.join("/"), query: asked };
 }
 
-/** A context by its name in a path, which may be without the dot or have colons around it. */
+/** Parses a context name from a path. The name may lack the leading dot, or have colons around it. */
 export function contextNamed(text: string): string {
   const context = `.${text.replace(/^:?\.?|:$/g, "")}`;
   if (context.includes(":")) throw new RegistryError(400, "Context name cannot contain a colon");

@@ -61,7 +61,7 @@ export function textsIn(fields: Fields, name: string): readonly string[] | null 
   return [...new Set(texts.filter((one) => one !== null))].sort();
 }
 
-/** An object whose values have one type, in the order of its keys. */
+/** Reads an object whose values all have one type, ordered by key. */
 export function mapIn<T>(
   fields: Fields,
   name: string,

@@ -8,11 +8,12 @@ export const REGISTRY_PATHS = [
   "/compatibility",
   "/contexts",
   "/v1/metadata",
-  // Newer clients request the subject of a topic here. They use the default subject name only after a 404.
+  // Newer clients request the subject of a topic at this path. They fall back to the default subject name only if they
+  // get a 404.
   "/associations",
 ] as const;
 
-/** Whether a path is one of the schema registry. */
+/** Whether a path belongs to the schema registry. */
 export function isRegistryPath(path: string): boolean {
   return REGISTRY_PATHS.some((one) => path === one || path.startsWith(`${one}/`));
 }

@@ -25,8 +25,8 @@ export function demandChange(sender: Sender, subject: string | null): void {
   if (isShared(subject)) {
     if (!sender.has(ClusterRight.ALTER)) sender.demand(ClusterRight.ALTER_CONFIGS);
   } else if (!sender.has(TopicRight.WRITE, topicOf(subject!))) {
-    // A schema may be registered before its topic exists, and does not create it, so no permission to create topics
-    // is needed.
+    // Needs no permission to create topics. A schema may be registered before its topic exists, but that does not
+    // create the topic.
     sender.demand(TopicRight.WRITE, topicOf(subject!));
   }
   sender.noteChange();

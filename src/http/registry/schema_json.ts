@@ -6,7 +6,10 @@ import type { StoredSchema } from "../../registry/records.ts";
 import { contextOf, subjectSeenFrom } from "../../registry/subjects.ts";
 import type { RegistryRequest } from "./request.ts";
 
-/** The fields of a schema without its subject and version. Avro and empty fields are left out, as clients expect. */
+/**
+ * The fields of a schema without its subject and version. Empty fields and the schema type Avro are left out, as
+ * clients expect.
+ */
 export function contentOf(one: StoredSchema, { query }: Pick<RegistryRequest, "query">): object {
   const context = contextOf(one.subject);
   const references = query.get("referenceFormat")?.toLowerCase() !== "qualified"
@@ -34,7 +37,7 @@ export function newerFieldsOf(
   };
 }
 
-/** The text of a schema, in the format that the request asks for if its type supports that. */
+/** The text of a schema, in the requested format if the schema type supports that format. */
 export async function textOf(one: StoredSchema, { query, registry }: RegistryRequest): Promise<string> {
   const form = FORMS.get(query.get("format") ?? "");
   if (form === undefined) return one.schema;

@@ -56,7 +56,7 @@ export class RegistryServer {
 
   async #run(request: Request, sender: Sender): Promise<unknown> {
     const { method, headers } = request;
-    // Clients join their paths from parts that may have their own slashes.
+    // Collapses repeated slashes, because clients join paths from parts that may already contain slashes.
     const asked = pathOf(request.url).replace(/\/{2,}/g, "/");
     const { path, query } = inContext(asked, new URL(request.url).searchParams);
     const found = findRoute(method, path);
@@ -75,7 +75,8 @@ export class RegistryServer {
   }
 
   async #bodyOf(request: Request): Promise<unknown> {
-    // A page of another origin can send text/plain and forms without a preflight request, but not JSON (CORS).
+    // Requires JSON, because a page of another origin can send text/plain and forms without a preflight request, but
+    // not JSON (CORS).
     if (!ACCEPTED_TYPES.includes(contentTypeOf(request))) {
       throw new RegistryError(415, "HTTP 415 Unsupported Media Type");
     }

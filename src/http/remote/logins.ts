@@ -1,6 +1,6 @@
 /**
  * The logins of `sluice dashboard` at one cluster. The cluster checks each password, and each user gets their own
- * connections, so its ACLs decide about everything.
+ * connections. So the cluster's ACLs decide all permissions.
  */
 
 import { createHmac } from "node:crypto";
@@ -21,7 +21,7 @@ interface LoggedIn {
   checkedMs: number;
 }
 
-/** Creates the access of a user; it does not connect. */
+/** Creates a user's access to the cluster, without connecting yet. */
 export type AccessFor = (name: string, password: string) => Promise<RemoteAccess>;
 
 export class Logins {
@@ -57,7 +57,7 @@ export class Logins {
     if (this.digestOf(name) === digest) return await this.siteOf(name) !== null;
     const access = await this.#accessFor(name, password);
     if (!await isAccepted(access)) return false;
-    // A parallel request with the same password may have been faster.
+    // A concurrent request with the same password may already have logged the user in.
     if (this.digestOf(name) === digest) return true;
     this.#drop(
       this.#users.has(name) || this.#users.size < MAX_USERS ? name : this.#users.keys().next().value!,

@@ -17,7 +17,7 @@ import { anybody } from "../sender.ts";
 import { type AccessFor, Logins } from "./logins.ts";
 import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
 
-/** A cluster with one access for all, or with an access for each user who logs in. */
+/** A cluster with either one access that all users share, or a separate access for each user who logs in. */
 export interface RemoteCluster {
   readonly name: string;
   readonly access: RemoteAccess | AccessFor;
@@ -31,7 +31,7 @@ export interface RemoteOptions {
   readonly hostNames: readonly string[];
 }
 
-/** Finds the site of a request, or answers the request with a login page or a refusal. */
+/** Finds the site for a request, or responds with a login page or an error. */
 interface Entrance {
   enter(
     request: Request,

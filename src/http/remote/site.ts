@@ -81,7 +81,7 @@ export class Site {
     app.all("*", async ({ req: { raw } }) => {
       if (!isRegistryPath(pathOf(raw.url))) return notFound(raw);
       const hasBody = raw.method === "POST" || raw.method === "PUT";
-      // A page of another origin cannot send JSON without a preflight request (CORS).
+      // Requires JSON, because a page of another origin cannot send JSON without a preflight request (CORS).
       if (hasBody && !contentTypeOf(raw).endsWith("json")) {
         throw new Problem(415, "unsupported content type; expected JSON");
       }
@@ -110,7 +110,7 @@ export class Site {
     } catch (error) {
       const code = isFields(error) ? error["code"] : undefined;
       if (typeof code !== "number") throw error;
-      // Confluent's codes begin with the status: 40401.
+      // Confluent's error codes begin with the HTTP status: 40401 has the status 404.
       const status = Number(String(code).slice(0, 3));
       return jsonAnswer(
         { error_code: code, message: (error as Error).message },

@@ -15,8 +15,8 @@ import { readableRecords, RecordView, type ViewChoice } from "./records/record_v
 import { TransactionalIds } from "./records/write/transactional_ids.ts";
 
 /**
- * The maximum number of concurrent requests that follow a topic, wait for records or a rebalance, or call the
- * controller.
+ * The limits on concurrent requests of three kinds: requests that follow a topic, that wait for records or a rebalance,
+ * and that call the controller.
  */
 const MAX_STREAMS = 64;
 const MAX_WAITING = 64;
@@ -26,7 +26,7 @@ export const MAX_BODY_BYTES = 1_048_576;
 /** The most records in one body. */
 export const MAX_BATCH_RECORDS = 10_000;
 
-/** How long brokers may be out of reach, and how long one request may take, in milliseconds. */
+/** The connect timeout for brokers and the request timeout, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000;
 const REQUEST_TIMEOUT_MS = 15_000;
 
@@ -71,7 +71,9 @@ export class RestContext {
     return this.#reading ??= this.#open();
   }
 
-  /** The client for requests to coordinators; finding one may have to wait for the controller. */
+  /**
+   * A separate client for requests to coordinators, because a coordinator lookup may have to wait for the controller.
+   */
   get grouping(): Cluster {
     return this.#grouping ??= this.#open();
   }
@@ -89,8 +91,8 @@ export class RestContext {
   }
 
   /**
-   * Lends a client for exclusive use. Brokers answer in order, so a waiting Fetch, a JoinGroup, or a request that is
-   * forwarded to a lost controller would block all that follow.
+   * Lends a client for exclusive use. Brokers respond in order, so one slow request would block all later requests of a
+   * shared client. Examples are a waiting Fetch, a JoinGroup, and a request that is forwarded to a lost controller.
    */
   async alone<T>(use: (cluster: Cluster) => Promise<T>, limiter = this.controlling): Promise<T> {
     const release = limiter.enter();

@@ -15,7 +15,10 @@ export interface Match<Entry> {
   readonly methods: readonly string[];
 }
 
-/** Returns a function that matches a method and a path, whose escapes must be valid; null for an unknown path. */
+/**
+ * Returns a function that finds the route for a method and a path, or null for an unknown path. The percent-escapes in
+ * the path must be valid.
+ */
 export function matcherOf<Entry extends Routed>(
   entries: readonly Entry[],
 ): (method: string, path: string) => Match<Entry> | null {

@@ -129,7 +129,10 @@ export function statusOfCode(code: number): ProblemStatus {
   return byError[name as ErrorName] ?? (retriable ? 503 : 500);
 }
 
-/** Converts any error to a problem. Unexpected errors are faults of Sluice: status 500, with details in the log. */
+/**
+ * Converts any error to a problem. An unexpected error is a bug in Sluice: it gets status 500, and its details go to
+ * the log.
+ */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (error instanceof OperationError) return new Problem(byKind[error.kind], error.message);

@@ -28,14 +28,14 @@ export interface RawBody {
 /** Declares one route. */
 export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   readonly method: Method;
-  /** With the names of its parameters in braces. */
+  /** The path, with parameter names in braces. */
   readonly path: string;
   /**
-   * The rights that a sender needs where users log in: on the topic and the group of the path, or on all topics when
-   * the path names none.
+   * The permissions that a sender needs when login is enabled. They apply to the topic and the group in the path, or to
+   * all topics if the path names none.
    */
   readonly needs: readonly Right[];
-  /** Its name in clients that are generated from the document. */
+  /** The route's name in clients that are generated from the OpenAPI document. */
   readonly operationId: string;
   readonly tag: string;
   readonly summary: string;

@@ -1,4 +1,4 @@
-/** Answers a request with a route: validates the input, calls the handler, and converts errors to problems. */
+/** Serves a request with a route: validates the input, calls the handler, and converts errors to problems. */
 
 import { messageOf } from "../../core/errors.ts";
 import { addTo } from "../../core/collections/lists.ts";
@@ -17,7 +17,7 @@ import { InvalidValue, isOptional, sameName, type Schema, type Shape } from "../
 const JSON_TYPE = "application/json";
 const NO_STORE = { "content-type": JSON_TYPE, "cache-control": "no-store" };
 
-/** Answers requests with one route. `params` are the parts of the path, decoded. */
+/** Serves the requests of one route. `params` are the decoded path segments. */
 export class RouteServer {
   readonly #route: Route;
   readonly #rest: RestContext;
@@ -68,7 +68,8 @@ export class RouteServer {
     if (method === "GET" || method === "DELETE") return undefined;
     const types = rawBody === undefined ? [JSON_TYPE] : Object.keys(rawBody.contentTypes);
     const type = contentTypeOf(request);
-    // A page of another origin can send text/plain and forms without a preflight request, but not JSON (CORS).
+    // Requires JSON, because a page of another origin can send text/plain and forms without a preflight request, but
+    // not JSON (CORS).
     if (!types.includes(type)) {
       throw new Problem(415, `unsupported content type "${type}"; expected ${types.join(" or ")}`, {
         headers: { accept: types.join(", ") },

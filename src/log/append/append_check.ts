@@ -31,7 +31,9 @@ export class AppendCheck {
   offsetsTaken = 0;
   /** The largest timestamp. */
   maxTimestamp: Long = -1;
-  /** The batch to append instead: a client's only batch, rewritten; null when it can stay. */
+  /**
+   * The rewritten form of a client's single batch, to append instead of the original; null if the original can be used.
+   */
   rewritten: Uint8Array | null = null;
 
   readonly #producers: ProducerState;
@@ -52,7 +54,7 @@ export class AppendCheck {
     this.#verify = { maxBytes: config.maxMessageBytes, fromProducer: true };
   }
 
-  /** Checks all batches that `cursor` walks over; null when they may be appended, or when {@link duplicate} is set. */
+  /** Checks all batches of `cursor`. Returns null if they may be appended, and also if {@link duplicate} is set. */
   run(cursor: BatchCursor, options: AppendOptions, nowMs: number): AppendRefused | null {
     const { origin = "client", checked } = options;
     const sent = checked ?? this.#sent;
@@ -100,7 +102,7 @@ export class AppendCheck {
     if (batch.isTransactional && batch.producerId < 0) {
       return refused("invalid-record", "append: missing producer id in a transactional batch");
     }
-    // A producer does not know its batch's offset in the log.
+    // The base offset must be 0, because a producer cannot know its batch's offset in the log.
     if (batch.baseOffset !== 0) {
       return refused("invalid-record", `append: invalid base offset ${batch.baseOffset}, expected 0`);
     }
@@ -123,7 +125,8 @@ export class AppendCheck {
       if (fault !== null) return refuseProducer(fault, batch);
     }
     if (!isClient) {
-      // A coordinator writes offset commits on behalf of producers, without sequences.
+      // Checks only the epoch, because a coordinator writes offset commits on behalf of producers, without sequence
+      // numbers.
       const stale = this.#producers.isStaleEpoch(batch);
       return stale ? refuseProducer("invalid-producer-epoch", batch) : null;
     }

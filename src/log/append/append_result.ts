@@ -12,7 +12,7 @@ export type AppendError =
   /** RECORD_LIST_TOO_LARGE: the batches do not fit `segment.bytes`. */
   | "record-list-too-large"
   /**
-   * INVALID_RECORD: magic 0 or 1, counts that differ, records that are malformed, control records from a client, a
+   * INVALID_RECORD: magic 0 or 1, mismatched record counts, malformed records, control records from a client, or a
    * missing key in a compacted topic.
    */
   | "invalid-record"
@@ -51,7 +51,7 @@ export interface AppendRefused {
 
 /** A record that may not be appended. */
 export interface RefusedRecord {
-  /** Its place in the batch, from 0 on. */
+  /** The record's index in the batch, starting at 0. */
   readonly index: number;
   readonly message: string;
 }
@@ -77,8 +77,8 @@ export interface AppendOptions {
   /** "client" by default. */
   readonly origin?: AppendOrigin | undefined;
   /**
-   * The coordinator's verification of a transactional batch (KIP-890); null when its transaction was already open here
-   * and must still be open. Batches without a guard are not checked.
+   * The result of the coordinator's verification of a transactional batch (KIP-890). Null means that the transaction
+   * was already open in this log, and must still be open. If the guard is undefined, the batch is not checked.
    */
   readonly guard?: VerificationGuard | null | undefined;
   /** The result of `checkInSlices`, for a batch whose records were checked before the append. */

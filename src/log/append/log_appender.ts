@@ -101,7 +101,8 @@ export class LogAppender {
     const checked = checkFollowerBatches(records, logEndOffset);
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
-    // Compaction may have removed more offsets than a segment can hold; then the next segment begins after them.
+    // Compaction may have left a gap of more offsets than one segment can span. In that case the next segment begins
+    // after the gap.
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
@@ -138,7 +139,7 @@ export class LogAppender {
     );
   }
 
-  /** Rolls the active segment when the batches must not go into it. */
+  /** Rolls the active segment if it cannot take these batches. */
   #makeRoom(bytes: number, lastOffset: number, maxTimestamp: Long): AppendRefused | null {
     assert(!this.#log.isBusy, "nothing is appended to a log that is closed or being cut");
     const { active } = this.#parts.segments;
@@ -167,8 +168,8 @@ export class LogAppender {
   roll(): void {
     const { segments, flusher, producers, state: { logEndOffset } } = this.#parts;
     const old = segments.active;
-    // Even a non-empty segment may hold only batches with wrong offsets, and two segments cannot have the same base
-    // offset.
+    // Does not roll, because two segments cannot have the same base offset. This can happen even with a non-empty
+    // segment, if it holds only batches with wrong offsets.
     if (logEndOffset === old.baseOffset) return;
     segments.begin(logEndOffset);
     old.seal();
@@ -214,8 +215,8 @@ export class LogAppender {
 /** Refuses an append after a disk error, and takes the log offline unless the error is temporary. */
 export function refuseFailure(log: PartitionLog, error: unknown): AppendRefused {
   if (!(error instanceof DiskError)) throw error;
-  // While the disk is full, reads still work, and appends work again once there is space. The same applies when no file
-  // can be opened.
+  // A full disk is a temporary error: reads still work, and appends work again once there is space. So is running out
+  // of file descriptors.
   if (error.isPassing) {
     return refused("no-space", error.message);
   }

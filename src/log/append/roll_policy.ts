@@ -1,4 +1,4 @@
-/** When the active segment is sealed and a new one begun. */
+/** Decides when to seal the active segment and begin a new one. */
 
 import { type Long, toNumber } from "../../core/bytes/long.ts";
 import { BATCH_HEADER_BYTES, BatchView, checkFrame, headerBytes, NO_TIMESTAMP } from "../../records/batch.ts";
@@ -8,7 +8,7 @@ import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../segments/offse
 import type { Segment } from "../segments/segment.ts";
 import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 
-/** True when batches do not fit the segment: by its bytes, its indexes or the range of its offsets. */
+/** True if the batches would exceed the segment's size limit, index size limit or offset range. */
 export function mustRoll(
   active: Segment,
   config: LogConfig,
@@ -46,8 +46,8 @@ export class RollClock {
   }
 
   /**
-   * Whether a record with `timestampMs` is too far from the first batch of `active` to be in the same segment. It
-   * uses the timestamps of records if there are any, so that replicas roll alike.
+   * Whether a record with `timestampMs` is too far in time from the first batch of `active` to be in the same segment.
+   * Uses record timestamps if there are any, so that all replicas roll at the same point.
    */
   isDue(active: Segment, timestampMs: Long): boolean {
     if (active.sizeBytes === 0) return false;
@@ -57,8 +57,8 @@ export class RollClock {
   }
 
   /**
-   * True when `active` holds records and was created too long ago. Uses the clock, not record timestamps: a log that is
-   * being filled with old records would look old from the start.
+   * True when `active` holds records and was created too long ago. Uses the clock, because by record timestamps a log
+   * that is being filled with old records would look old from the start.
    */
   isOld(active: Segment): boolean {
     return active.sizeBytes > 0 && this.#context.clock.monotonicMs() - active.createdMs > this.#limitMs;
@@ -66,14 +66,14 @@ export class RollClock {
 
   get #limitMs(): number {
     const { segmentMs, cleanupCompact, maxCompactionLagMs } = this.#config;
-    // The active segment is not compacted, so nothing may stay in it for longer than records may wait (KIP-354).
+    // The active segment is never compacted, so it must roll within the maximum compaction lag (KIP-354).
     return Math.min(segmentMs - this.#jitterMs, cleanupCompact ? maxCompactionLagMs : Infinity);
   }
 }
 
 /**
- * The largest timestamp of a segment's first batch, read from the file when the segment was not begun by us; negative
- * when it has none. Throws DiskError.
+ * The largest timestamp of a segment's first batch; negative if there is none. It is read from the file if this process
+ * did not begin the segment. Throws DiskError.
  */
 export function firstTimestampOf(segment: Segment): Long {
   if (segment.firstTimestamp !== UNREAD) return segment.firstTimestamp;
@@ -85,5 +85,5 @@ export function firstTimestampOf(segment: Segment): Long {
   return segment.firstTimestamp;
 }
 
-/** The value of {@link Segment.firstTimestamp} until it was read. */
+/** The value of {@link Segment.firstTimestamp} before the timestamp has been read. */
 export const UNREAD = -2;

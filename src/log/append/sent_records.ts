@@ -1,5 +1,5 @@
 /**
- * Checks the records inside a batch that a client sent, as Kafka's leaders do: a valid checksum only proves that they
+ * Validates the records inside a client's batch, as Kafka's leaders do. A valid checksum proves only that the records
  * arrived unchanged. If the records are valid, wrong header fields are corrected.
  */
 
@@ -15,7 +15,10 @@ import { rewriteBatch } from "../../records/rewrite_batch.ts";
 import type { AppendError, AppendRefused, RefusedRecord, SoundRecords } from "./append_result.ts";
 import type { LogConfig } from "../log_config.ts";
 
-/** The maximum number of invalid records that a response lists: it should not be much larger than the request. */
+/**
+ * The maximum number of invalid records that a response lists, so that the response is not much larger than the
+ * request.
+ */
 export const MAX_NAMED = 10_000;
 /** Records that take more than {@link AT_ONCE_BYTES} are decompressed and checked before the append. */
 export const NEEDS_SLICES: AppendRefused = {
@@ -74,8 +77,8 @@ export class SentRecords implements SoundRecords {
   }
 
   /**
-   * Checks the records that `bytes` hold from `from` on, like {@link checkInSteps} but without steps: a generator costs
-   * more than the check of a few records.
+   * Checks the records in `bytes`, starting at `from`. Like {@link checkInSteps}, but without steps, because a
+   * generator costs more than checking a few records.
    */
   #checkNow(bytes: Uint8Array, from: number, wanted: Wanted): AppendRefused | null {
     this.#walk.begin(from);
@@ -138,7 +141,8 @@ export class SentRecords implements SoundRecords {
 }
 
 /**
- * Some clients omit the largest timestamp, including Go's before 2025. Retention would then treat the records as old.
+ * Corrects the batch's max timestamp. Some clients omit it, including Go clients before 2025, and retention would then
+ * treat the records as old.
  */
 function mendTimestamps(batch: BatchView, maxTimestampMs: Long): void {
   if (batch.maxTimestamp === maxTimestampMs && batch.timestampType === "CreateTime") return;
@@ -219,7 +223,7 @@ function tooLarge(maxBytes: number): AppendRefused {
   return { error: "message-too-large", message };
 }
 
-/** Names the first record of a compressed batch that takes more than `maxBytes`; null when there is none. */
+/** Reports the first record of a compressed batch that is larger than `maxBytes`; null when there is none. */
 function* checkSizes(
   payload: Uint8Array,
   batch: BatchView,

@@ -1,4 +1,4 @@
-/** Reads the batches of a segment one after the other, whole and verified, with the memory of one window. */
+/** Reads the batches of a segment in order, each complete and verified. Keeps only one window of the file in memory. */
 
 import {
   batchBytes,
@@ -20,7 +20,9 @@ import type { Segment } from "../segments/segment.ts";
 export class BatchReader {
   /** The current batch, valid until the next {@link fill}. */
   readonly batch: BatchView;
-  /** Why the batch after the last good one is invalid; no checksum covers its offset. */
+  /**
+   * Why the batch after the last valid one is invalid. The offset is checked separately, because no checksum covers it.
+   */
   fault: BatchFault | "an out-of-order offset" | null = null;
   /** How many bytes were read from the file. */
   bytesRead = 0;
@@ -33,7 +35,7 @@ export class BatchReader {
   #windowAt: number;
   #window: Uint8Array<ArrayBuffer>;
   #windowLength = 0;
-  /** Where in the window the batch after the current one begins. */
+  /** The position of the next batch in the window. */
   #nextAt = 0;
 
   /** Reads from `from`, the start of a batch, to the current end of the segment of `log`. */
@@ -56,7 +58,10 @@ export class BatchReader {
     return this.#windowAt + this.#nextAt === this.#end;
   }
 
-  /** Reads on when there is no whole batch left in memory. False at the end, or at a fault. Throws DiskError. */
+  /**
+   * Reads more data when no complete batch is left in memory. Returns false at the end of the segment or at a fault.
+   * Throws DiskError.
+   */
   async fill(): Promise<boolean> {
     this.#windowAt += this.#nextAt;
     this.#nextAt = 0;
@@ -77,7 +82,8 @@ export class BatchReader {
     }
     this.#windowLength = length;
     this.bytesRead += length;
-    // Otherwise the same incomplete batch would be read again and again.
+    // Records a fault if there is still no complete batch. Otherwise the same incomplete batch would be read again and
+    // again.
     if (!this.#holdsBatch()) this.fault = checkFrame(this.#window, 0, Math.max(0, length)) ?? "truncated";
     return this.fault === null;
   }

@@ -1,8 +1,8 @@
 /**
  * Compacts a log (`cleanup.policy=compact`): only the last record of each key stays, with its offset, timestamp and
- * headers. One pass reads the dirty records into a map of the last offset of each key, then copies every segment
- * without the records that have a later one in the map. When the map is full, the rest waits for the next pass. It
- * works in steps, so that appends and fetches continue meanwhile.
+ * headers. A pass first reads the dirty records into a map from each key to its last offset. Then it copies every
+ * segment, leaving out records whose key has a later offset in the map. When the map is full, the rest waits for the
+ * next pass. Compaction works in steps, so that appends and fetches continue meanwhile.
  *
  * A copy ends at the same offset as the original: the last batch of a segment stays, without records if necessary.
  * Otherwise recovery and verification would mistake removed records for lost ones.
@@ -62,7 +62,8 @@ export interface CompactionResult {
 }
 
 /**
- * "interrupted" when the log was truncated or closed meanwhile, or must wait; segments that are already replaced stay.
+ * "interrupted" means that the log was truncated or closed during the pass, or that compaction must wait. Segments that
+ * were already replaced stay replaced.
  */
 export type CompactionOutcome = "done" | "interrupted" | "damaged";
 
@@ -75,7 +76,7 @@ export async function compactLog(
   return await log.rewrite(() => new Compaction(log, plan, options).run());
 }
 
-/** An invalid batch: copying it would hide the damage, or lose the data after it. */
+/** Thrown for an invalid batch. Copying past it would hide the damage, or lose the data after it. */
 class Damage extends Error {
   override readonly name = "Damage";
   /** The base offset of its segment. */
@@ -191,7 +192,8 @@ class Compaction {
   /** Adds the keys of a batch to the map; false when the map is full, or when the following records must wait. */
   *#putBatch(batch: BatchView): Steps<boolean> {
     const { firstDirtyOffset } = this.#plan;
-    // Earlier versions removed the marker of a transaction with its last record.
+    // Also skips empty batches. Their marker may be gone, because earlier versions removed a transaction's marker
+    // together with its last record.
     if (batch.lastOffset < firstDirtyOffset || batch.isControl || batch.recordsCount === 0) return true;
     if (batch.isTransactional) {
       this.#outcomes ??= yield* TxnOutcomes.load(this.#log, firstDirtyOffset, this.#options.quota);
@@ -210,8 +212,8 @@ class Compaction {
         yield;
       }
     } catch (error) {
-      // The producer wrote the batch like this, and not even consumers can read it. It is kept, and supersedes no
-      // earlier record.
+      // The batch is undecodable as the producer wrote it, so consumers cannot read it either. It is kept, and
+      // supersedes no earlier record.
       if (!(error instanceof DecodeError)) throw error;
       return true;
     }
@@ -265,7 +267,7 @@ class Compaction {
     const options = { indexIntervalBytes, bufferBytes: this.#bufferBytes, quota: this.#options.quota };
     const writer = new SegmentWriter(compacted, options);
     const bytesBefore = group.reduce((sum, segment) => sum + segment.sizeBytes, 0);
-    // The pool must not drop the indexes before they are in their files.
+    // Pins the segment, so that the pool does not evict its indexes before they are written to their files.
     compacted.pins++;
     try {
       if (group.length > 1) yield* writer.begin(null);
@@ -282,7 +284,8 @@ class Compaction {
       return true;
     } finally {
       compacted.pins--;
-      // Under any other name, the file may be the only remaining copy of the group.
+      // Removes the file only if it is still named `.cleaned`. Under any other name it may be the only remaining copy
+      // of the group.
       const path = compacted.path(LOG_SUFFIX);
       if (path.endsWith(CLEANED_SUFFIX)) {
         yield shrinkGradually(context, path);
@@ -292,8 +295,8 @@ class Compaction {
   }
 
   /**
-   * Whether a batch is the first one of a leader epoch, but not of the log. To be called once for each batch, in
-   * order.
+   * Whether a batch is the first of a leader epoch, not counting the first batch of the log. Must be called once for
+   * each batch, in order.
    */
   #beginsEpoch({ baseOffset, partitionLeaderEpoch }: BatchView): boolean {
     if (partitionLeaderEpoch === this.#copiedEpoch) return false;
@@ -311,7 +314,7 @@ class Compaction {
     const reader = new BatchReader(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
     while (yield* this.#fill(reader)) {
       while (reader.next()) {
-        // Each step of a large batch takes long.
+        // Yields between the phases, because each phase takes long for a large batch.
         const { batch } = reader;
         yield;
         yield* outcomeOf(filter.begin(batch));

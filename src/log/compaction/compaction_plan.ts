@@ -28,7 +28,7 @@ export function dirtyRatio(plan: CompactionPlan): number {
   return total === 0 ? 0 : plan.dirtyBytes / total;
 }
 
-/** True when there is dirty data, and there is enough of it or it has waited long enough. */
+/** True if there is dirty data, and the amount is large enough or the data has waited long enough. */
 export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
   if (plan.dirtyBytes === 0) return false;
   return plan.isOverdue || dirtyRatio(plan) > config.minCleanableDirtyRatio;
@@ -38,7 +38,8 @@ export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
 export async function planCompaction(log: PartitionLog, nowMs: number): Promise<CompactionPlan> {
   const { minCompactionLagMs, maxCompactionLagMs } = log.config;
   const firstDirtyOffset = Math.max(log.firstDirtyOffset, log.logStartOffset);
-  // Only flushed segments are compacted: recovery reads the others, and must not meet one that is being replaced.
+  // Only flushed segments are compacted. Recovery reads the unflushed segments, and must not find one that is being
+  // replaced.
   const bound = Math.min(log.lastStableOffset, log.recoveryPoint, log.active.baseOffset);
   let firstUncleanableOffset = log.segments.first.baseOffset;
   let cleanBytes = 0;
@@ -69,15 +70,16 @@ function beganBefore(segment: Segment, limitMs: number): boolean {
 }
 
 /**
- * The most bytes that are merged into one segment, so that batches that grow when they are rewritten still fit its
- * positions.
+ * The maximum bytes that are merged into one segment. It leaves a margin, because batches can grow when they are
+ * rewritten and their file positions must still fit.
  */
 const MAX_GROUP_BYTES = 1_500_000_000;
 
 /** Groups neighbouring segments below `endOffset` that fit into one. */
 export function groupSegments(log: PartitionLog, endOffset: number): Segment[][] {
   const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;
-  // An index entry for every so many bytes; one that is as large as a batch takes at least 61 bytes.
+  // Estimates the log bytes that a full index covers. There is one entry per index interval, but at most one per batch,
+  // and a batch takes at least 61 bytes.
   const bytesOfFullIndex = segmentIndexBytes / TIME_INDEX_ENTRY_BYTES * Math.max(indexIntervalBytes, 61);
   const maxBytes = Math.min(segmentBytes, log.segmentBytesLimit, bytesOfFullIndex, MAX_GROUP_BYTES);
   const groups: Segment[][] = [];

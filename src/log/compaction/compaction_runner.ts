@@ -74,12 +74,15 @@ export class CompactionRunner {
   };
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
-  /** Logs that are damaged, with their counts of repairs: they are left alone until the next repair or start. */
+  /** Damaged logs, each with its repair count. They are not compacted until the next repair or restart. */
   readonly #uncleanable = new Map<PartitionLog, number>();
   /** Logs whose last compaction found the disk full or could not open a file. */
   readonly #short = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
-  /** Whether the new dirty data is as large as the data cleaned last: compaction must keep up with the producers. */
+  /**
+   * Whether the new dirty data is as large as the data that the last pass cleaned. Compaction is then urgent, because
+   * it must keep up with the producers.
+   */
   #isUrgent = false;
   #running: Promise<void> | null = null;
   #isStopped = false;

@@ -1,9 +1,9 @@
 /**
  * A keyed 128-bit hash of record keys: Chaskey (Mouha et al., SAC 2014; ISO/IEC 29192-6), which works on 32-bit words
- * as JavaScript does. Compaction regards two keys with the same hash as one key. So the hash needs a secret, without
- * which nobody can find such a pair, and enough bits that it never happens by accident.
+ * as JavaScript does. Compaction treats two keys with the same hash as one key. So the hash needs a secret, so that
+ * nobody can construct a collision, and enough bits that collisions never happen by accident.
  *
- * Measured with keys of 15 bytes: 33 ns; MD5 of node:crypto, which Kafka uses, 2,100 ns.
+ * Measured with keys of 15 bytes: 33 ns. MD5, which Kafka uses, takes 2,100 ns with node:crypto.
  */
 
 /** The 32-bit words of a hash. */

@@ -1,6 +1,6 @@
 /**
- * The last offset of each key in a part of a log, in bounded memory: a hash table with open addressing that keeps
- * 128 bits of each key and the offset, 24 bytes a slot as in Kafka.
+ * Maps each key in a part of a log to its last offset, in bounded memory. It is a hash table with open addressing. Each
+ * slot holds a 128-bit hash of the key and the offset: 24 bytes, as in Kafka.
  */
 
 import { HASH_WORDS, type KeyHash } from "./key_hash.ts";
@@ -31,7 +31,7 @@ export class OffsetMap {
   readonly capacity: number;
   readonly #hash: KeyHash;
   readonly #slots: number;
-  /** Slots side by side, so that a look-up seldom touches more than one line of the cache. */
+  /** The slots are stored contiguously, so that a lookup rarely touches more than one cache line. */
   readonly #words: Int32Array;
   #count = 0;
 
@@ -57,8 +57,8 @@ export class OffsetMap {
   }
 
   /**
-   * Records that the last record with a key so far is at `offset`; the key is the bytes from `from` up to `to`. False
-   * when there is no room for another key.
+   * Stores `offset` as the latest offset of a key. The key is the bytes from `from` up to `to`. Returns false if there
+   * is no room for another key.
    */
   put(bytes: Uint8Array, from: number, to: number, offset: number): boolean {
     const at = this.#find(bytes, from, to);
@@ -79,7 +79,7 @@ export class OffsetMap {
     return true;
   }
 
-  /** The last offset of a key, -1 when it was not put. */
+  /** The last offset of a key; -1 if the key is not in the map. */
   get(bytes: Uint8Array, from: number, to: number): number {
     const at = this.#find(bytes, from, to);
     const words = this.#words;
@@ -92,7 +92,7 @@ export class OffsetMap {
     hash.update(bytes, from, to);
     const { h0, h1, h2, h3 } = hash;
     const words = this.#words;
-    // The hash as a fraction of 2^32, spread over the slots.
+    // Treats the hash as a fraction of 2^32, and scales it to the number of slots.
     let at = Math.floor((h0 >>> 0) / TWO_TO_32 * this.#slots) * SLOT_WORDS;
     while (!isFree(words, at)) {
       if (words[at] === h0 && words[at + 1] === h1 && words[at + 2] === h2 && words[at + 3] === h3) break;

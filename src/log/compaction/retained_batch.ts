@@ -1,4 +1,7 @@
-/** Which records of a batch compaction keeps (KIP-534 for tombstones and markers), and the batch that holds them. */
+/**
+ * Decides which records of a batch compaction keeps (KIP-534 for tombstones and markers), and builds the batch that
+ * holds them.
+ */
 
 import { DecodeError } from "../../core/errors.ts";
 import type { Long } from "../../core/bytes/long.ts";
@@ -145,8 +148,8 @@ export class BatchFilter {
   }
 
   /**
-   * The retained part of the batch: the batch itself, a new batch that is valid until the next batch is checked, or
-   * null.
+   * Returns the retained part of the batch: the batch itself, a new batch, or null. A new batch is valid only until the
+   * next batch is checked.
    */
   finish(): BatchView | null | Promise<BatchView> {
     const { isTransactional, isControl, producerId } = this.#batch;
@@ -180,8 +183,8 @@ export class BatchFilter {
   }
 
   /**
-   * The batch with only its retained records. Their bytes are unchanged, because they are relative to the batch's first
-   * offset and base timestamp, which do not change. The next batch reuses the memory.
+   * Builds a batch with only the retained records. Their bytes are copied unchanged, because they are relative to the
+   * batch's base offset and base timestamp, which stay the same. The next batch reuses the memory.
    */
   #withKept(batch: BatchView, payload: Uint8Array): BatchView | Promise<BatchView> {
     const kept = this.#kept;
@@ -214,9 +217,9 @@ export class BatchFilter {
   }
 
   /**
-   * The part that must be kept of the first batch of a leader epoch, and of the last batch of a segment. Otherwise
-   * replicas that copy the log later would not know where the epoch begins, and could not tell others where their logs
-   * diverge (KIP-101). Also, removed records would look like lost ones.
+   * The minimum that must be kept of two kinds of batches: the first of a leader epoch, and the last of a segment.
+   * Without it, replicas that copy the log later would not know where the epoch begins, and could not tell others where
+   * their logs diverge (KIP-101). Also, removed records would look like lost ones.
    */
   static placeOf(batch: BatchView): BatchView {
     if (batch.recordsCount === 0 && batch.producerId < 0) return batch;
@@ -232,8 +235,8 @@ export class BatchFilter {
   }
 
   /**
-   * A marker stays as long as batches of its transaction stay, even empty ones: otherwise Kafka would treat the
-   * transaction as open. After that the marker stays for `delete.retention.ms`.
+   * A marker is kept as long as any batch of its transaction is kept, even an empty one. Otherwise Kafka would treat
+   * the transaction as open. After that the marker is kept for `delete.retention.ms`.
    */
   #judgeControl(batch: BatchView): BatchView | null {
     const { producers, nowMs, deleteRetentionMs } = this.#rules;
@@ -250,7 +253,7 @@ export class BatchFilter {
     return fences ? withoutRecords(batch) : null;
   }
 
-  /** Once there is a delete horizon, records are written relative to it, so all of them change. */
+  /** Setting a delete horizon requires rewriting all records, because they are encoded relative to it. */
   #beginRewrite(deleteHorizonMs: number) {
     const cursor = new RecordCursor(this.#batch, { payload: this.#cursor!.payload });
     this.#kept.rewind();
@@ -312,7 +315,7 @@ class KeptRecords {
     this.#readAt = 0;
   }
 
-  /** True when the record that begins at `from` is retained. It must come after the record of the previous call. */
+  /** True if the record that begins at `from` is retained. `from` must increase from call to call. */
   holds(from: number): boolean {
     const ranges = this.#ranges;
     while (this.#readAt < this.#rangeWords && ranges[this.#readAt + 1]! <= from) this.#readAt += 2;
@@ -342,8 +345,8 @@ function horizonOf(batch: BatchView): number | undefined {
 }
 
 /**
- * A batch that consumers cannot read either stays as it is: its checksum is correct, so its producer made it like
- * this.
+ * Keeps an undecodable batch unchanged. Its checksum is correct, so the producer wrote it like this, and consumers
+ * cannot read it either.
  */
 function unreadable(error: unknown, batch: BatchView): BatchView {
   if (error instanceof DecodeError) return batch;

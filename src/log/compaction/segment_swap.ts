@@ -23,9 +23,9 @@ import { Segment } from "../segments/segment.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
 
 /**
- * Replaces `old` with `compacted`, which is complete under its `.cleaned` name. False, with nothing changed, when the
- * log was truncated or closed meanwhile. Throws DiskError: then either nothing has changed, or the log is offline and
- * the swap is finished when it is next opened.
+ * Replaces `old` with `compacted`, which must be complete under its `.cleaned` name. Returns false and changes nothing
+ * if the log was truncated or closed meanwhile. Throws DiskError. After that error either nothing has changed, or the
+ * log is offline and the swap is finished when the log is next opened.
  */
 export async function swapSegments(
   log: PartitionLog,
@@ -86,11 +86,14 @@ async function syncInTime({ context: { disk, timers }, directory }: PartitionLog
   }
 }
 
-/** Removes the `.swap` file, which the next start would otherwise put in the place of the originals. */
+/**
+ * Undoes the swap by removing the `.swap` file. Otherwise the next start would replace the originals with that file.
+ */
 async function takeBack(log: PartitionLog, compacted: Segment): Promise<void> {
   try {
     compacted.rename(CLEANED_SUFFIX);
-    // The file is removed piece by piece: after a power cut, the remainder must not have the old name.
+    // Makes the rename durable first. The file is then removed piece by piece, and after a power cut a partial file
+    // must not have the `.swap` name.
     await syncInTime(log);
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -107,11 +110,13 @@ async function finishExchange(
   try {
     // No segment begins at these offsets any more, so recovery does not need their snapshots.
     removeSnapshots(context, directory, old.slice(1).map((each) => each.baseOffset));
-    // The new name must not appear before the old segments are gone either: two segments would hold the same offsets.
+    // The removal of the old segments must be durable before the copy gets its final name. Otherwise two segments could
+    // hold the same offsets.
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
-    // The next swap of this segment replaces the `.deleted` file that explains its size.
+    // Saves the inventory now. Until then only the `.deleted` file explains the segment's new size, and the next swap
+    // of this segment replaces that file.
     await log.saveInventory();
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -120,8 +125,8 @@ async function finishExchange(
 }
 
 /**
- * Finishes the swaps that a crash interrupted in a log's directory, given the names of its files. True when there were
- * any, so the names have changed. Throws DiskError.
+ * Finishes swaps that a crash interrupted. `names` are the files in the log's directory. Returns true if there were any
+ * such swaps, which means that `names` is out of date. Throws DiskError.
  */
 export function* finishSwaps(
   context: LogContext,
@@ -144,7 +149,7 @@ export function* finishSwaps(
       if (disk.exists(path + SWAP_SUFFIX)) disk.rename(path + SWAP_SUFFIX, path);
     }
   }
-  // Indexes whose log was not renamed yet are not needed.
+  // Removes the remaining `.swap` indexes. They are not needed, because their log file was never renamed to `.swap`.
   for (const { name } of disk.list(directory)) {
     if (name.endsWith(SWAP_SUFFIX)) disk.remove(`${directory}/${name}`);
   }
@@ -153,8 +158,8 @@ export function* finishSwaps(
 }
 
 /**
- * The base offsets of the swap segments that are ready to replace their originals. Kafka may also split a segment into
- * several; the original stays valid until the first of them is complete too.
+ * The base offsets of the swap segments that are ready to replace their originals. Kafka may also split one segment
+ * into several. In that case the original stays valid until the first of the new segments is also complete.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>
@@ -164,10 +169,10 @@ function completeSwaps(names: readonly string[]): number[] {
 }
 
 function removeSegmentFiles(context: LogContext, directory: string, baseOffset: number): void {
-  // The log itself is removed last: while it exists, the other files to remove exist too.
+  // The `.log` file is removed last, so that a removal that is interrupted can still find the segment's other files.
   for (const suffix of SEGMENT_FILE_SUFFIXES.toReversed()) {
     const path = offsetPath(directory, baseOffset, suffix);
-    // The new name shows the inventory check that the file was deleted on purpose.
+    // Renames the `.log` file to `.deleted`, so that the inventory check can see that it was deleted on purpose.
     if (suffix === LOG_SUFFIX) context.disk.rename(path, path + DELETED_SUFFIX);
     else context.disk.remove(path);
   }

@@ -1,6 +1,6 @@
 /**
- * Writes the batches of a compacted segment in large blocks, and builds its indexes. As long as every batch of a
- * single source segment stays unchanged, it writes nothing: large parts of a log often need no change.
+ * Writes the batches of a compacted segment in large blocks, and builds its indexes. With a single source segment, it
+ * writes nothing until a batch changes, because large parts of a log often need no change.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -16,7 +16,7 @@ const UNSYNCED_BYTES = 8 * 1024 * 1024;
 export interface SegmentWriterOptions {
   readonly indexIntervalBytes: number;
   readonly bufferBytes: number;
-  /** Counts what is written. */
+  /** The quota that is charged for the written bytes. */
   readonly quota: ByteQuota | undefined;
 }
 

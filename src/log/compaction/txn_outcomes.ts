@@ -1,7 +1,7 @@
 /**
- * The outcomes of the transactions in a part of a log, from their markers. Records of aborted transactions replace no
- * earlier value of their key, and are removed at once. A marker that a crash may still remove is ignored, because the
- * transaction could then end differently.
+ * The outcomes of the transactions in a part of a log, read from their markers. Records of aborted transactions do not
+ * supersede earlier values of their key, and are removed at once. A marker that could still be lost in a crash is
+ * ignored, because the transaction could then end differently.
  */
 
 import { addTo, partitionPoint } from "../../core/collections/lists.ts";
@@ -28,7 +28,9 @@ export class TxnOutcomes {
     this.#from = from;
   }
 
-  /** Reads the markers of `log` from `offset` on: a transaction may end long after it began. Throws DiskError. */
+  /**
+   * Reads all markers of `log` from `offset` on, because a transaction may end long after it began. Throws DiskError.
+   */
   static *load(log: PartitionLog, offset: number, quota: ByteQuota | undefined): Steps<TxnOutcomes> {
     const outcomes = new TxnOutcomes(offset);
     const { segments } = log;
@@ -57,7 +59,7 @@ export class TxnOutcomes {
     addTo(this.#markers, batch.producerId, { offset: batch.baseOffset, aborted: marker.aborted });
   }
 
-  /** True when `batch` belongs to an aborted transaction whose marker no crash can remove. */
+  /** True when `batch` belongs to an aborted transaction whose abort marker is durable. */
   isAborted(batch: BatchView): boolean {
     return this.#markerOf(batch)?.aborted === true;
   }

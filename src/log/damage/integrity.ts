@@ -1,4 +1,4 @@
-/** The damage of a log, as ranges of offsets, and whether its end is where it should be. Pure state. */
+/** Tracks the damaged offset ranges of a log, and whether the log ends at the expected offset. Pure state. */
 
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 
@@ -33,7 +33,10 @@ export interface DamagedRange extends OffsetRange {
 /** The part of the state that survives a restart. */
 export interface SavedDamage {
   readonly ranges: readonly DamagedRange[];
-  /** The log had records up to this offset; 0 unless it ended earlier when it was opened. */
+  /**
+   * The end offset that the log should have. Set only if the log ended earlier than that when it was opened; otherwise
+   * 0.
+   */
   readonly expectedEnd: number;
 }
 
@@ -43,7 +46,7 @@ export function overlaps(a: OffsetRange, b: OffsetRange): boolean {
   return a.from < b.to && b.from < a.to;
 }
 
-/** A range as operators read it, with its last offset. */
+/** Formats a range for operators, with an inclusive last offset. */
 export function rangeText({ from, to }: OffsetRange): string {
   return to - from === 1 ? `offset ${from}` : `offsets ${from} to ${to - 1}`;
 }
@@ -60,9 +63,11 @@ export function isReported(range: DamagedRange): boolean {
 
 export class LogIntegrity implements SavedDamage {
   expectedEnd: number;
-  /** False when the last process did not close the log: its last records may be missing without a trace. */
+  /**
+   * False if the last process did not close the log. The last records may then be missing, with no way to detect it.
+   */
   isEndProven = true;
-  /** The leader epochs that a short log had before it lost its end, as far as they were saved. */
+  /** For a log that has lost its end: the leader epochs that it had before, as far as they were saved. */
   formerEpochs: readonly EpochEntry[] = [];
   /** An operator has accepted the loss of the records that are missing now. */
   isLossAccepted = false;
@@ -96,7 +101,7 @@ export class LogIntegrity implements SavedDamage {
     return this.#ranges.filter((range) => kinds.includes(range.kind) && overlaps(range, span));
   }
 
-  /** Whether records within `span` were given up, so that a gap there is expected. */
+  /** Whether records within `span` were given up as lost, so that a gap there is expected. */
   hasGivenUp(span: OffsetRange): boolean {
     return this.#ranges.length > 0 && this.within(span, "lost", "accepted").length > 0;
   }
@@ -127,7 +132,10 @@ export class LogIntegrity implements SavedDamage {
     ).sort((a, b) => a.from - b.from);
   }
 
-  /** The log was truncated at `offset`; it should have had records up to `expectedEnd`, which is usually 0. */
+  /**
+   * Called when the log was truncated at `offset`. `expectedEnd` is the end offset that the log should have; it is
+   * usually 0.
+   */
   onTruncated(offset: number, expectedEnd: number): void {
     this.remove({ from: offset, to: Infinity }, ...DAMAGE_KINDS);
     this.expectedEnd = expectedEnd;
@@ -143,7 +151,10 @@ export class LogIntegrity implements SavedDamage {
     }
   }
 
-  /** Ends the reports of lost ranges, and lets the repair give up the missing ones when no live replica has them. */
+  /**
+   * Accepts the loss: lost ranges are no longer reported, and the repair may give up missing ranges that no live
+   * replica has.
+   */
   acceptLoss(): void {
     this.#ranges = this.#ranges.map((range) =>
       range.kind === "lost" ? { ...range, kind: "accepted" } : range

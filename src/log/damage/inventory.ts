@@ -1,12 +1,12 @@
 /**
- * The inventory of a log: a file beside its segments that lists the closed segments with their sizes, and the known
+ * The inventory of a log: a file next to its segments that lists the closed segments with their sizes, and the known
  * damage. At startup it is compared with the directory, which reveals missing records without reading any. It also has
- * the checksums of the indexes of aborted transactions. A log with one segment, no damage and no such index has no
+ * the checksums of the aborted-transaction indexes. A log with one segment, no damage and no such index has no
  * inventory. Kafka ignores the file.
  *
- * The inventory never lists more than would survive a crash. A segment is added when it is durable. A truncation saves
- * the inventory before it truncates. Retention and compaction rename a segment to `.deleted`, which records their
- * decision, and remove that file only after the inventory is saved without the segment.
+ * The inventory never lists more than would survive a crash. A segment is added only when it is durable. A truncation
+ * saves the inventory before it truncates. Retention and compaction first rename a segment to `.deleted`, which records
+ * their decision. They remove that file only after the inventory is saved without the segment.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -24,7 +24,8 @@ export interface Holdings extends SavedDamage {
   /** Ascending. Each segment ends where the next begins; the last ends where `open` begins. */
   readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
   /**
-   * The segment after the closed ones, and the log end offset when the file was saved; that part may not be durable.
+   * The first segment that is not closed, and the log end offset at the time the file was saved. The data of this
+   * segment may not be durable.
    */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
   /** The segments with aborted transactions. The open segment's checksum is from the last clean stop. */
@@ -119,7 +120,8 @@ export class Inventory {
       this.#saved = holdings;
     } catch (error) {
       if (!(error instanceof DiskError && error.code === "no-space")) throw error;
-      // Retention must work on a full disk. A stale file may report too much, a missing one would hide the damage.
+      // Retention must work on a full disk, so an inventory that cannot be saved is removed. An inventory with damage
+      // is kept: a stale file may report too much, but a missing file would hide the damage.
       if (holdings.ranges.length > 0 || holdings.expectedEnd > 0) return;
       disk.remove(path);
       await disk.syncDirectory(directory);
@@ -136,7 +138,7 @@ export class Inventory {
     const aborted = (this.#isClosing ? list : settled)
       .map(({ baseOffset, abortedTxns }) => ({ baseOffset, crc: abortedTxns?.crc ?? 0 }))
       .filter(({ crc }) => crc !== 0);
-    // Without it the file would have to be saved at every start.
+    // Keeps the saved checksum of the open segment. Otherwise the file would have to be saved at every start.
     const ofOpen = this.#isClosing ? [] : this.#saved?.aborted.filter((one) => one.baseOffset === baseOffset);
     return {
       closed: settled.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),

@@ -45,11 +45,13 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
   // These were deleted or replaced on purpose.
   const deleted = sizesOf(found, LOG_SUFFIX + DELETED_SUFFIX);
   const bases = [...segments.keys()].sort((a, b) => a - b);
-  // Kafka records a log start offset at the beginning of a segment only in the file of epochs.
+  // Reads the first offset from the leader epoch file. If the log start offset is at the beginning of a segment, Kafka
+  // records it only there.
   const firstOffset = Math.min(found.epochs[0]?.startOffset ?? 0, bases[0] ?? Infinity);
   const startOffset = Math.max(found.logStartOffset, firstOffset);
   const later = bases.filter((baseOffset) => baseOffset > open.baseOffset);
-  // The inventory is saved before the recovery point passes a segment. So Kafka, or an older release, used this log.
+  // Sluice saves the inventory before the recovery point passes a segment. An unlisted segment below the recovery point
+  // therefore means that Kafka, or an older release, has used this log.
   if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];

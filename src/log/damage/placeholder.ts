@@ -1,13 +1,16 @@
 /**
- * A batch without records that occupies the offsets of lost records, like the empty batches that compaction leaves.
- * Consumers and followers skip it, so the offsets are never given to other records.
+ * An empty batch that occupies the offsets of lost records, like the empty batches that compaction leaves. Consumers
+ * and followers skip it, so the offsets are never reused for other records.
  */
 
 import { type BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { OffsetRange } from "./integrity.ts";
 
-/** Marks a placeholder, and lets retention remove it once its loss is accepted and the records before it are gone. */
+/**
+ * This timestamp identifies a placeholder. It also lets retention remove the placeholder once the loss is accepted and
+ * the records before it are gone.
+ */
 const TIMESTAMP_MS = 0;
 
 export function placeholderFor({ from, to }: OffsetRange, partitionLeaderEpoch: number): Uint8Array {

@@ -16,7 +16,7 @@ import { baseName, join } from "../files/paths.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import { checkSegment, firstDamage, type SegmentFindings } from "./segment_check.ts";
 
-/** The lowest speed within a segment, in bytes a millisecond, so that no file stays open for long. */
+/** The minimum read speed within a segment, in bytes per millisecond, so that no file stays open for long. */
 const MIN_BYTES_PER_MS = 4096;
 /** The shortest pause within a segment. */
 const PAUSE_MS = 100;
@@ -75,7 +75,7 @@ export class Scrubber {
     if (options.isStopped()) return;
     const { log, baseOffset } = this.#position;
     await this.#context.disk.writeFileAtomic(path, encodeUtf8(`${log} ${baseOffset}\n`)).catch((error) => {
-      // On a full disk the next process repeats some segments.
+      // On a full disk the position is not saved. The next process then only scrubs some segments again.
       if (!(error instanceof DiskError && error.isPassing)) throw error;
     });
   }
@@ -88,7 +88,7 @@ export class Scrubber {
     if (isStopped() || log.integrity.needsRepair) return;
     try {
       const path = segment.path(LOG_SUFFIX);
-      // An open file can still be read after somebody has removed it.
+      // Checks that the file still exists, because an open file can still be read after it has been removed.
       context.disk.fileSize(path);
       const steps = this.#paced(log, segment, options.bytesPerMs);
       const found = await runSteps(steps, {

@@ -33,7 +33,7 @@ export interface SegmentFindings {
   readonly oddEpochs: readonly OddEpoch[];
   /** The offsets that stand for lost records. */
   readonly placeholders: readonly OffsetRange[];
-  /** The checksum of the last sound batch; 0 when there is none. */
+  /** The checksum of the last valid batch; 0 when there is none. */
   readonly lastCrc: number;
 }
 
@@ -64,7 +64,7 @@ export function* checkSegment(
       if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
       else fault ??= WRONG_OFFSET;
     }
-    // Batches that only repeat offsets (KAFKA-3919) hide no records, and stay where they are.
+    // Batches that only repeat offsets (KAFKA-3919) do not mean that records are missing, so they are left in place.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
     else if (from < to && isWanted({ from, to })) {
       gaps.push({ from, to, position, endPosition: position, fault });

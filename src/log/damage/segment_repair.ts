@@ -1,7 +1,7 @@
 /**
- * Repairs the damaged segments of a log. Each segment is checked, rewritten with its valid batches and with copies of
- * the missing ones, and swapped in like a compacted segment. So no valid data is removed before its replacement is
- * durable. The damaged bytes are kept in a `.cut` file.
+ * Repairs the damaged segments of a log. Each segment is checked and rewritten with its valid batches plus copies of
+ * the missing batches. It is then swapped in like a compacted segment, so no valid data is removed before its
+ * replacement is durable. The damaged bytes are kept in a `.cut` file.
  */
 
 import { runSteps, Stopped } from "../../core/work/runner.ts";
@@ -32,7 +32,7 @@ export type CopySource = (range: OffsetRange) => Promise<Copy>;
 
 interface RepairOptions {
   readonly source: CopySource;
-  /** True for the only replica: no follower reads its leader epochs, so its batches stay as they are. */
+  /** True if this is the only replica. No follower reads its leader epochs, so its batches are left unchanged. */
   readonly isAlone?: boolean;
 }
 
@@ -41,8 +41,8 @@ const COPY_BYTES = 1024 * 1024;
 const UNSYNCED_BYTES = 8 * COPY_BYTES;
 
 /**
- * Goes once through the segments with unreadable ranges. Resolves early when the log is truncated or closed. Throws
- * DiskError.
+ * Makes one pass over the segments that have unreadable ranges. Resolves early when the log is truncated or closed.
+ * Throws DiskError.
  */
 export async function repairSegments(
   log: PartitionLog,
@@ -60,7 +60,7 @@ export async function repairSegments(
     if (isChecked && !await hasNews(source, missingIn(log, span))) continue;
     if (log.isBusy || segment.deleted) return;
     if (segment === log.active) log.roll();
-    // The files of a segment that is replaced must be complete.
+    // Waits for the flusher, because a segment's files must be complete before the segment is replaced.
     await log.flusher.idle();
     if (!segment.sealed || segment.indexPins > 0) return;
     await log.rewrite(() => new SegmentRepair(log, segment, { source, isAlone }).run());
@@ -128,7 +128,7 @@ class SegmentRepair {
         ...{ baseOffset: this.#old.baseOffset, sizeBytes: 0, createdMs: this.#old.createdMs },
         suffix: CLEANED_SUFFIX,
       });
-      // The pool must not drop the indexes before they are in their files.
+      // Pins the segment, so that the pool does not evict its indexes before they are written to their files.
       repaired.pins++;
       try {
         await runSteps(this.#write(repaired, gaps), work);
@@ -142,7 +142,7 @@ class SegmentRepair {
     }
   }
 
-  /** Batches with valid checksums are replaced only by copies. Without a copy, readers skip them. */
+  /** A batch with a valid checksum is replaced only if a copy is available. Otherwise it stays, and readers skip it. */
   async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
     if (fault !== WRONG_OFFSET) return false;
     const copy = await this.#source({ from, to });
@@ -152,7 +152,10 @@ class SegmentRepair {
     return true;
   }
 
-  /** Finds the damage, and narrows the suspect ranges to it. Returns the gaps that need batches. */
+  /**
+   * Finds the damage, and narrows the suspect ranges to the damaged offsets. Returns the gaps that must be filled with
+   * batches.
+   */
   *#check(): Steps<readonly Gap[]> {
     const log = this.#log;
     const { integrity } = log;
@@ -170,9 +173,9 @@ class SegmentRepair {
     const lost = integrity.within(span, "lost");
     integrity.remove(span, "suspect", "shortened", "missing");
     integrity.add({ ...span, kind: "repaired" });
-    // An operator has put the file back.
+    // The placeholders are gone, so an operator must have restored the file.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
-    // A crash happened after an earlier repair, before the repair was recorded.
+    // Handles placeholders from an earlier repair that was not recorded because of a crash.
     for (const range of placeholders) {
       if (range.to > log.logStartOffset && known.some((one) => overlaps(one, range))) log.noteLost(range);
     }
@@ -189,8 +192,8 @@ class SegmentRepair {
   }
 
   /**
-   * No checksum covers an epoch. If one batch differs, the batch is wrong; if several differ, the log's recorded epoch
-   * is wrong.
+   * No checksum covers the leader epoch of a batch. If only one batch differs from the log's recorded epoch, that batch
+   * is wrong. If several differ, the recorded epoch is wrong.
    */
   *#correctEpoch(odd: OddEpoch): Steps<void> {
     const log = this.#log;
@@ -222,7 +225,7 @@ class SegmentRepair {
     yield* rebuildIndexes(repaired, log.config.indexIntervalBytes, this.#span.to);
     repaired.abortedTxns = this.#old.abortedTxns;
     repaired.seal();
-    // Bytes that were only copied are verified by their next reader.
+    // Copied bytes are not trusted yet: the next reader verifies them.
     repaired.writtenFrom = repaired.sizeBytes;
     const damaged = gaps.filter(({ position, endPosition }) => position < endPosition);
     if (damaged.length === 0) return;
@@ -248,7 +251,7 @@ class SegmentRepair {
   *#fill(repaired: Segment, gap: OffsetRange): Steps<void> {
     const { epochs } = this.#log;
     const start = Math.min(Math.max(gap.from, this.#log.logStartOffset), gap.to);
-    // Deleted records need no copy, but the file stays without gaps.
+    // Deleted records need no copy. Placeholders fill their range, so that the file has no gaps.
     if (start === gap.to) yield* this.#addPlaceholders(repaired, gap);
     for (let from = start; from < gap.to;) {
       const copy = yield* waitFor(this.#source({ from, to: gap.to }));
@@ -275,8 +278,8 @@ class SegmentRepair {
   }
 
   /**
-   * Adds one placeholder per leader epoch, so that followers learn the same epochs, within the offset range of a
-   * segment.
+   * Adds one placeholder per leader epoch, so that followers learn the same epochs. Each placeholder stays within the
+   * offset range that a segment can span.
    */
   *#addPlaceholders(repaired: Segment, range: OffsetRange): Steps<void> {
     const { epochs } = this.#log;

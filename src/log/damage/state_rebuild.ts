@@ -1,6 +1,7 @@
 /**
- * Ends a repair: rebuilds the state of producers and the indexes of aborted transactions, which may have been derived
- * while batches were missing. No snapshot is written during that time, so the existing ones are right.
+ * The last step of a repair: rebuilds the producer state and the aborted-transaction indexes, because they may have
+ * been derived while batches were missing. The existing snapshots are correct, because no snapshot is written while
+ * batches are missing.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -33,7 +34,8 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
     }
   }
   const changed = segments.filter((segment) => log.endOf(segment) > newest);
-  // A lost marker must still hide the records of its transaction, so entries from before the damage stay.
+  // Keeps the index entries from before the damage. Even if an abort marker is lost, the records of its transaction
+  // must stay hidden.
   for (const segment of segments) {
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (span.to > newest || integrity.within(span, "repaired").length === 0) continue;

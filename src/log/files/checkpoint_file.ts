@@ -15,8 +15,8 @@ export function encodeCheckpoint(entries: readonly string[]): Uint8Array {
 }
 
 /**
- * The entries in the content of a checkpoint file, split at spaces. Throws {@link DecodeError}. Kafka creates its
- * checkpoint files empty, before there is anything to write.
+ * Parses a checkpoint file into entries, each split at spaces. Throws {@link DecodeError}. An empty file is valid,
+ * because Kafka creates its checkpoint files before there is anything to write.
  */
 export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): string[][] {
   if (bytes.length === 0) return [];

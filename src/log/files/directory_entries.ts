@@ -1,6 +1,6 @@
 /**
- * The content of a data directory. It may also have files of other programs (a `lost+found`, a backup), even with
- * names that a partition could have: only files of a node are opened, renamed or removed.
+ * The entries of a data directory. It may also contain files of other programs (a `lost+found`, a backup), even with
+ * names that look like partitions. Only the node's own files are opened, renamed or removed.
  */
 
 import { toHex } from "../../core/bytes/hex.ts";
@@ -45,7 +45,7 @@ export function isMarked(name: string, mark: DirectoryMark): boolean {
   return name.endsWith(mark) && /^.+\.[0-9a-f]{32}$/.test(name.slice(0, -mark.length));
 }
 
-/** Those of the given log names that a directory may have had before it was marked as deleted or stray. */
+/** Selects from `names` the log names that a directory may have had before it was marked as deleted or stray. */
 export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {
   if (!isMarked(marked, DELETE_DIRECTORY_SUFFIX) && !isMarked(marked, STRAY_DIRECTORY_SUFFIX)) return [];
   const name = marked.slice(0, marked.lastIndexOf("."));
@@ -61,8 +61,8 @@ function isFileOfLog(name: string): boolean {
 }
 
 /**
- * The partition whose log is in the directory `name`; null when the directory is not a log. An empty directory counts
- * as a log when `isKnown` says so: a crash may have lost its file entries.
+ * The partition whose log is in the directory `name`; null if the directory is not a log. An empty directory counts as
+ * a log if `isKnown` returns true, because a crash may have lost its file entries.
  */
 export function partitionIn(
   disk: Disk,

@@ -1,6 +1,6 @@
 /**
- * Measures how long the disk of a data directory takes to sync, with syncs that happen anyway: flushed logs, and
- * checkpoint files, which change every few seconds while records are written.
+ * Measures the sync latency of a data directory's disk. It only times syncs that happen anyway: log flushes, and writes
+ * of checkpoint files, which change every few seconds while records are written.
  */
 
 import type { Clock } from "../../platform/platform.ts";

@@ -75,7 +75,7 @@ export function partitionDirectoryName(topic: string, partition: number): string
   return `${topic}-${partition}`;
 }
 
-/** The partition whose directory has `name`, or null when it is not one. */
+/** Parses a partition's directory name; null if `name` is not such a name. */
 export function parsePartitionDirectoryName(name: string): TopicPartition | null {
   const match = /^([a-zA-Z0-9._-]{1,249})-([0-9]{1,10})$/.exec(name);
   if (match === null) return null;
@@ -83,7 +83,7 @@ export function parsePartitionDirectoryName(name: string): TopicPartition | null
   return partition > 2147483647 ? null : { topic: match[1]!, partition };
 }
 
-/** Marks the directory of a log that has moved to another data directory: this one can be removed. */
+/** Marks the old directory of a log that has moved to another data directory. A marked directory can be removed. */
 export const MOVED_MARKER = ".moved";
 
 /**

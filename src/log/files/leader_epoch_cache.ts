@@ -41,8 +41,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Whether the file's entries differ from the current ones. With `logEndOffset`, epochs without records do not count:
-   * they are dropped when the log is opened.
+   * Whether the file's entries differ from the current ones. If `logEndOffset` is given, epochs without records are
+   * ignored, because they are dropped when the log is opened.
    */
   isUnsaved(logEndOffset = Infinity): boolean {
     const written = (entries: readonly EpochEntry[]) =>
@@ -85,8 +85,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Records the epoch of a batch at the end of the log. If the epoch goes back, as in a log that was moved to another
-   * cluster, the earlier entries are no longer meaningful and are dropped.
+   * Records the epoch of a batch at the end of the log. The epoch can decrease, for example in a log that was moved to
+   * another cluster. In that case the earlier entries are no longer meaningful and are dropped.
    */
   learn(epoch: number, baseOffset: number): void {
     if (epoch < 0 || epoch === this.latestEpoch) return;
@@ -105,8 +105,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Adds entries before the known ones, unless they are newer. An epoch that is in both begins where the added entry
-   * says.
+   * Adds entries before the known entries, unless the added entries are newer. If an epoch is in both lists, the added
+   * entry sets its start offset.
    */
   prepend(entries: readonly EpochEntry[]): void {
     const known = this.#entries;

@@ -1,7 +1,7 @@
 /**
- * The disk for one log. The name of a deleted log is free at once, while its flush, truncation or compaction may still
- * wait for the disk. These operations must not continue in the files of the next log with that name. If a log's
- * directory is temporarily renamed because another log has its name, the log does not notice.
+ * The disk interface for one log. A deleted log's name can be reused at once, while its flush, truncation or compaction
+ * may still be waiting for the disk. This wrapper stops those operations from touching the files of the next log with
+ * that name. It also hides a temporary rename of the log's directory, which happens when another log has the same name.
  */
 
 import {
@@ -32,7 +32,8 @@ export class LogDisk implements Disk {
   }
 
   /**
-   * Renames the log's directory permanently. From now on all operations fail as if it were deleted. Throws DiskError.
+   * Renames the log's directory permanently. From now on all operations fail as if the directory were deleted. Throws
+   * DiskError.
    */
   end(known: string, target: string): void {
     this.#isGone = true;

@@ -32,7 +32,8 @@ export type FileKind =
   | "txn-index"
   | "producer-snapshot"
   /**
-   * A snapshot of the metadata log (KIP-630), or the records that a node was formatted with: batches, as in a segment.
+   * A snapshot of the metadata log (KIP-630), or the records that a node was formatted with. Both contain batches, like
+   * a segment.
    */
   | "metadata-snapshot"
   /** Offsets by partition. */
@@ -90,7 +91,7 @@ export function knownFile(path: string): KnownFile | null {
   return { path, kind: "metadata-snapshot", baseOffset: Number(snapshot[1]), partition };
 }
 
-/** Files that are being replaced or removed, and data that recovery has cut off, have an extra suffix. */
+/** Strips the extra suffix that marks a file as being replaced, being removed, or cut off by recovery. */
 function withoutState(name: string): string {
   const cut = /^(.*)\.\d+\.cut$/.exec(name);
   if (cut !== null) return cut[1]!;

@@ -5,7 +5,7 @@ import { DiskError } from "../../platform/disk.ts";
 
 /** A problem in a data directory. */
 export interface Finding {
-  /** "note": a broker repairs it itself and nothing is lost. */
+  /** "note" means that a broker repairs the problem itself and no data is lost. */
   readonly severity: "damage" | "note";
   readonly path: string;
   /** In bytes; null when a position does not apply. */
@@ -51,7 +51,7 @@ export class VerifyReport {
     this.#onFinding({ severity: "note", path, position, message });
   }
 
-  /** The result of `read`, or null when the file cannot be read or is damaged, which is then reported. */
+  /** Returns the result of `read`. If the file is unreadable or damaged, reports that and returns null. */
   attempt<T>(path: string, read: () => T): T | null {
     try {
       return read();

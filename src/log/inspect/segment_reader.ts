@@ -36,7 +36,7 @@ export interface SegmentReaderOptions {
   readonly onDamage: (damage: Damage) => void;
 }
 
-/** A batch that does not fit the window: the whole of it, or its header when it is huge. */
+/** A batch that does not fit into the window. Holds the whole batch, or only its header if the batch is huge. */
 interface LargeBatch {
   readonly bytes: Uint8Array;
   readonly position: number;
@@ -66,7 +66,7 @@ export class SegmentReader {
   /** A chunk that is being read into the second half of the spare window. */
   #ahead: Promise<number> | null = null;
   #large: LargeBatch | null = null;
-  /** Where large batches are held, one after the other. */
+  /** The buffer for large batches, reused for each one. */
   #held = new Uint8Array(0);
   #stopped = false;
 

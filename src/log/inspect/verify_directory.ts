@@ -37,11 +37,13 @@ export interface VerifyPlan {
   readonly dataDirectory: string;
   /** The paths of partitions. */
   readonly partitions: readonly string[];
-  /** False when only one partition is asked for: the files beside the partitions are left alone then. */
+  /** False if only one partition is verified. The other files of the data directory are then skipped. */
   readonly isWhole: boolean;
 }
 
-/** The metadata log tracks its durable data itself, and its quorum the committed records. */
+/**
+ * The metadata log is a special case: it tracks its durable data itself, and its quorum tracks the committed records.
+ */
 const METADATA_DIRECTORY = "__cluster_metadata-0";
 
 /** The plan for a directory; null when it is neither a data directory nor a partition's. Throws DiskError. */
@@ -88,10 +90,10 @@ async function verifyLive(plan: VerifyPlan, options: VerifyOptions): Promise<voi
   for (const directory of plan.partitions) {
     let factsOf = first;
     await reportConfirmed(report, sleep, async (report) => {
-      // Its topic may have been deleted, or its replica moved.
+      // The directory may be gone because its topic was deleted or its replica was moved.
       if (!disk.exists(directory)) return;
       const facts = factsOf(baseName(directory));
-      // The checkpoints may have changed by the next attempt.
+      // Reads the checkpoints again for each attempt, because they may have changed.
       factsOf = (name) => partitionFacts(plan.dataDirectory, options)(name);
       await verifyPartition({ ...options, ...facts, report, directory });
     });
@@ -124,7 +126,7 @@ async function verifySmallFiles(directory: string, options: VerifyOptions): Prom
   }
 }
 
-/** Reports logs that no broker opens: they use space, and may be missed. */
+/** Reports logs that no broker opens. They use disk space, and somebody may be missing their data. */
 function noteUnused(path: string, report: VerifyReport): void {
   const name = baseName(path);
   if (isMarked(name, STRAY_DIRECTORY_SUFFIX)) {

@@ -96,7 +96,8 @@ async function verifySegments(
   epochs: readonly EpochEntry[],
 ): Promise<number | null> {
   const { disk, report, directory, deep, isLive, recoveryPoint = 0 } = options;
-  // A broker notes that it has compacted a log when it is done, and removes the old files later.
+  // A broker records a compaction only when it is done, and removes the old files later. So those files also count as a
+  // sign of compaction.
   const isCompacted = options.isCompacted ||
     isLive && names.some((name) => /\.(cleaned|swap|deleted)$/.test(name));
   const bases = names.map((name) => offsetOfName(name, LOG_SUFFIX)).filter((offset) => offset !== null)
@@ -130,7 +131,10 @@ async function verifySegments(
   return nextOffset;
 }
 
-/** The closed segments that the log should have, and the damage that its broker knows of. */
+/**
+ * Compares the files with the inventory, which lists the expected closed segments and the damage that the broker
+ * already knows.
+ */
 function compareInventory(
   options: VerifyPartitionOptions,
   found: Pick<FoundFiles, "names" | "epochs">,
@@ -144,7 +148,7 @@ function compareInventory(
         report.damage(directory, `its broker has marked ${rangeText(range)} as ${range.kind}`);
       }
     }
-    // A running broker changes the files between two reads.
+    // Skips the comparison for a running broker, because it may change the files between two reads.
     if (options.isLive) return;
     const sizeOf = (name: string) => disk.fileSize(join(directory, name));
     const facts = { ...found, sizeOf, logStartOffset, recoveryPoint, isAllWritten: !options.isUnclean };
@@ -154,7 +158,7 @@ function compareInventory(
   });
 }
 
-/** Offsets that the broker has promised must be there. */
+/** Checks that the log contains all offsets that the broker has recorded in its checkpoints. */
 function compareCheckpoints(options: VerifyPartitionOptions, endOffset: number): void {
   const { report, directory, isLive } = options;
   if (isLive) return;

@@ -46,11 +46,11 @@ export interface VerifySegmentOptions {
   readonly endOffset: number | undefined;
   /** From `leader-epoch-checkpoint`. */
   readonly epochs: readonly EpochEntry[];
-  /** Later epochs may be missing from the checkpoint: a broker writes them when it flushes the log. */
+  /** Whether later epochs may be missing from the checkpoint. A broker writes them only when it flushes the log. */
   readonly lacksEpochs: boolean;
   /** A broker uses the directory now and may have removed the segment meanwhile. */
   readonly isLive: boolean;
-  /** A broker has not finished this segment: its end may be torn and its indexes old. */
+  /** Whether the broker has not finished this segment. Its end may then be torn, and its indexes may be stale. */
   readonly isUnfinished: boolean;
   /** Decompress and read the records too. */
   readonly deep: boolean;
@@ -59,7 +59,10 @@ export interface VerifySegmentOptions {
 export interface VerifiedSegment {
   /** The offset after the last valid batch. */
   readonly nextOffset: number;
-  /** The position of the first batch where offsets are missing, as compaction leaves it; null when none are. */
+  /**
+   * The position of the first batch that follows a gap in the offsets, such as compaction leaves; null if there is no
+   * gap.
+   */
   readonly gapAt: number | null;
   /** The last batches are invalid, so the following data cannot be compared. */
   readonly isCut: boolean;
@@ -93,7 +96,7 @@ class Verification {
   #isCut = false;
   /** No batch reaches it. */
   readonly #endOffset: number;
-  /** The last batch if it has left a gap, which begins at `from`. */
+  /** The previous batch, if there was an offset gap before it. The gap begins at `from`. */
   #early: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null = null;
   readonly #misplaced = new MisplacedBatches();
   /** The findings; `isElsewhere` when the log may have these offsets in another segment. */
@@ -118,9 +121,9 @@ class Verification {
       counts.bytes = before + reader.readBytes;
     } while (await reader.more());
     counts.bytes = before + size;
-    // Whether the end of the log is missing follows from its high watermark, which is checked elsewhere.
+    // A missing end of the log is not detected here. A separate check detects it from the high watermark.
     this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
-    // The indexes may correctly refer to batches after the damage.
+    // Skips the final index checks after damage, because the indexes may correctly refer to batches beyond the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
     return { nextOffset: this.#nextOffset, gapAt: this.#gapAt, isCut: this.#isCut };
   }
@@ -190,8 +193,8 @@ class Verification {
   }
 
   /**
-   * Reports whether records are missing at the misplaced batches, now that the next correctly placed batch begins at
-   * `to`.
+   * Reports the misplaced batches, and whether records are missing there. `to` is the offset at which the next
+   * correctly placed batch begins.
    */
   #tellMisplaced(to: number): void {
     const { report } = this.#options;
@@ -234,7 +237,7 @@ class Verification {
   }
 }
 
-/** The checks of all indexes of a segment that are there and can be read. */
+/** Creates a check for each index file of a segment that exists and is readable. */
 function indexChecks(options: VerifySegmentOptions): IndexCheck[] {
   const { baseOffset } = options;
   const checks = [

@@ -32,7 +32,7 @@ export interface FoundLog {
 export interface FoundPartition extends TopicPartition {
   /** The name of its log. */
   readonly name: string;
-  /** More than one after a kill at the very end of a move. */
+  /** There can be more than one if the process was killed at the very end of a move. */
   readonly logs: FoundLog[];
   readonly copies: FoundLog[];
 }
@@ -63,8 +63,8 @@ export class LogSearch {
   }
 
   /**
-   * Adds the logs in a directory. Returns the epoch of the last broker that used it if all that broker's written data
-   * is present, otherwise -1. Throws DiskError: "locked" when another process uses the directory.
+   * Adds the logs in a directory. Returns the epoch of the last broker that used the directory, provided that all data
+   * that it wrote is present; otherwise -1. Throws DiskError, with "locked" if another process uses the directory.
    */
   *look(directory: LogDirectory): Steps<number> {
     const { disk } = this.#context;
@@ -113,7 +113,7 @@ export class LogSearch {
     const highWatermarks = directory.readCheckpoint("highWatermarks", report);
     const cleanerOffsets = directory.readCheckpoint("cleanerOffsets", report);
     return {
-      // This file is written most often.
+      // Takes the names from the high watermark file, because it is written most often.
       names: new Set(highWatermarks.keys()),
       isKnown: (name: string) => recoveryPoints.has(name),
       savedOf: (name: string): SavedOffsets => ({
@@ -140,7 +140,7 @@ export function endOf({ recoveryPoint, highWatermark }: SavedOffsets): number {
   return Math.max(recoveryPoint, highWatermark);
 }
 
-/** How much has to be read of a log to check it, in bytes: from the segment of its recovery point on. */
+/** The number of bytes to read in order to check a log, starting at the segment that contains its recovery point. */
 export function bytesToCheck(disk: Disk, { directory, name, saved }: FoundLog): number {
   const path = join(directory.path, name);
   const segments = disk.list(path).flatMap((file) => {

@@ -1,6 +1,6 @@
 /**
- * Opens the log of a partition from the files that the last process left: usually one directory, two after a kill at
- * the very end of a move, and possibly a copy that was being moved to another data directory.
+ * Opens the log of a partition from the files that the last process left. There is usually one directory, but a kill at
+ * the very end of a move leaves two. There may also be a copy that was being moved to another data directory.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -43,8 +43,8 @@ export class LogOpener {
   }
 
   /**
-   * Opens the log of a partition. Returns a function that adds it to the open logs, where retention finds it: the
-   * caller can give it the configuration of its topic in the same turn. Throws DiskError.
+   * Opens the log of a partition. Returns a function that adds the log to the open logs, where retention finds it. This
+   * lets the caller add the log and set its topic's configuration in the same turn. Throws DiskError.
    */
   *open(found: FoundPartition): Steps<() => void> {
     const opened: Opened[] = [];
@@ -69,13 +69,13 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // The checkpoints beside a log that has moved away may belong to its copy that was moving back.
+    // If the log has moved away, the checkpoints in this directory may belong to a copy that was moving back here.
     const isLeft = found.logs.length > 1 && disk.exists(join(path, MOVED_MARKER));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
       config: this.#parts.configOf(found.topic),
-      // A replica that lost records does not count as in sync, however the process stopped.
+      // A replica that lost records must not count as in sync, no matter how the process stopped.
       onLoss: () => {
         this.#parts.onLoss();
         directory.removeRunningMarker();
@@ -113,7 +113,7 @@ export class LogOpener {
     if (isNamesake) void scheduler.forLog(log, () => directory.endNamesake(log));
   }
 
-  /** Two directories hold the log of a partition: the longer one is right. */
+  /** Gives up one of two logs of the same partition in different directories. The longer log is kept. */
   #giveUp({ found, log, disk }: Opened, better: PartitionLog): void {
     const { logs } = this.#parts;
     logs.attach(log, found.directory, disk);
@@ -123,7 +123,7 @@ export class LogOpener {
     this.#context.report({ kind: "moved", log: better.name, message });
   }
 
-  /** Opens the copy of a log that an earlier process has begun, when there is still something to copy. */
+  /** Opens a copy that an earlier process began for a move, if there is still something to copy. */
   *#resumeMove(found: FoundPartition, copy: FoundLog, current: Opened | undefined): Steps<void> {
     const { logs, futures } = this.#parts;
     const { directory, name } = copy;
@@ -146,9 +146,9 @@ export class LogOpener {
 }
 
 /**
- * Compares two logs of the same partition: positive when the first has more data. If they are equal, the log that moved
- * away is the one that was not closed with the others. A topic may be deleted and recreated while a disk is missing;
- * then the newer topic wins.
+ * Compares two logs of the same partition; the result is positive when the first has more data. In a tie, the log that
+ * was not closed with the others is the one that moved away. If the topic was deleted and recreated while a disk was
+ * missing, the log of the newer topic wins.
  */
 function compareLogs(a: Opened, b: Opened): number {
   const [idOfA, idOfB] = [a.log.topicId, b.log.topicId];

@@ -1,6 +1,6 @@
 /**
- * The open logs of a node: the name, the data directory and the disk of each, from when it is opened or created until
- * its directory is marked as deleted or stray, which frees its name at once.
+ * The open logs of a node, each with its name, data directory and disk. A log is tracked from when it is opened or
+ * created until its directory is marked as deleted or stray. That mark frees its name at once.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -109,7 +109,7 @@ export class OpenLogs {
   }
 
   /**
-   * Opens an offline log again from its files, and puts the result in its place. Null when the log was deleted
+   * Reopens an offline log from its files, and replaces it with the reopened log. Returns null if the log was deleted
    * meanwhile. Throws DiskError; then the log stays offline.
    */
   async reopen(log: PartitionLog): Promise<PartitionLog | null> {
@@ -143,7 +143,7 @@ export class OpenLogs {
     this.#offline.delete(log);
   }
 
-  /** Deletes a log, its files after `file.delete.delay.ms`. Throws DiskError. */
+  /** Deletes a log. Its files are removed after `file.delete.delay.ms`. Throws DiskError. */
   remove(log: PartitionLog): void {
     const directory = this.directoryOf(log);
     const target = this.#retire(log, DELETE_DIRECTORY_SUFFIX);
@@ -158,7 +158,9 @@ export class OpenLogs {
     return target;
   }
 
-  /** Sets aside the files that a failed deletion left under the name of a new log. Throws DiskError. */
+  /**
+   * Frees the name for a new log: sets aside any files that a failed deletion left under that name. Throws DiskError.
+   */
   freeName({ path }: LogDirectory, name: string): void {
     const { disk, random } = this.#context;
     const left = join(path, name);
@@ -193,7 +195,10 @@ export class OpenLogs {
     return target;
   }
 
-  /** A killed process may have left data in the system's cache only, and a log that was set aside is never flushed. */
+  /**
+   * Syncs the files of a log that was set aside, because nothing else flushes such a log. A killed process may have
+   * left its data only in the page cache.
+   */
   async #keepFiles({ path }: LogDirectory, target: string): Promise<void> {
     const { disk } = this.#context;
     for (const { name } of disk.list(target)) {
@@ -204,15 +209,15 @@ export class OpenLogs {
     await disk.syncDirectory(path);
   }
 
-  /** Removes the files of a deleted log after those of the logs that were due earlier. */
+  /** Queues the files of a deleted log for removal, behind the logs that were due earlier. */
   #removeInTurn(deleted: DeletedLog): void {
     this.#due.push(deleted);
     if (!this.#isRemoving) this.#scheduler.inBackground(this.#removeDue());
   }
 
   /**
-   * Removes the files of deleted logs, of a few logs at a time: thousands may be due at once, and everything else that
-   * uses the disk would wait for them.
+   * Removes the files of deleted logs, a few logs at a time. Thousands may be due at once, and removing them together
+   * would delay all other disk work.
    */
   async #removeDue(): Promise<void> {
     const work = { loop: this.#context, what: "log: remove deleted logs" };
@@ -236,7 +241,7 @@ export class OpenLogs {
   /** After an error the other logs on the same disk are not trusted either; those on other disks continue. */
   onFailed(directory: LogDirectory, error: DiskError): void {
     directory.removeRunningMarker();
-    // While stopping, each log is closed as well as it can be.
+    // During shutdown, the other logs stay online, so that each is closed as cleanly as possible.
     if (error.code !== "io" || this.#scheduler.stopped || this.failed.has(directory)) return;
     this.failed.add(directory);
     for (const log of directory.logs.values()) log.takeOffline(error);

@@ -1,4 +1,7 @@
-/** The background work of a log manager: once after a delay, or repeatedly until it is closed. */
+/**
+ * Schedules the background work of a log manager. A task runs once after a delay, or repeatedly until the manager is
+ * closed.
+ */
 
 import { DiskError } from "../../platform/disk.ts";
 import type { Timer } from "../../platform/platform.ts";

@@ -7,7 +7,10 @@ import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 const CLOSED_AT_ONCE = 16;
-/** With at least this many logs, closing is faster with shared syncs; also the number of logs closed at a time. */
+/**
+ * From this number of logs on, closing is faster with shared syncs. The second constant is the number of logs closed at
+ * a time.
+ */
 const SHARED_SYNC_LOGS = 200;
 const CLOSED_TOGETHER = 1024;
 
@@ -16,7 +19,7 @@ export interface ShutdownOptions {
   /** Goes into the marker of a clean shutdown (KIP-966); -1, the default, when unknown. */
   readonly brokerEpoch?: number;
   /**
-   * How long it may take, in milliseconds. Logs that are not closed by then stay as they are, and the next start
+   * The timeout for closing, in milliseconds. Logs that are not closed by then stay as they are, and the next start
    * recovers them.
    */
   readonly withinMs?: number;
@@ -52,7 +55,7 @@ export async function closeDirectories(
       await directory.writeCheckpoint("recoveryPoints");
       await directory.writeCheckpoint("logStartOffsets");
       await directory.writeCheckpoint("highWatermarks");
-      // Logs that were not opened are not checked, and the next start has to do it.
+      // Unopened logs have not been checked yet. Without the marker, the next start checks them.
       if (isClean && directory.unopened.size === 0) await directory.writeCleanShutdownMarker(brokerEpoch);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -61,7 +64,10 @@ export async function closeDirectories(
   }
 }
 
-/** Lets many logs share their syncs from now on. False when there are few logs, or the disk cannot do that in time. */
+/**
+ * Switches the logs to shared syncs. Returns false if there are few logs, or if the disk cannot do a shared sync in
+ * time.
+ */
 async function syncTogether(
   { clock, disk, timers }: LogContext,
   directories: readonly LogDirectory[],
@@ -74,8 +80,8 @@ async function syncTogether(
 }
 
 /**
- * Closes logs, several at a time so that their syncs overlap. After `isOver` the remaining ones are not closed.
- * `isClean` when all of them could be closed cleanly.
+ * Closes logs, several at a time so that their syncs overlap. Stops once `isOver` returns true. `isClean` is true if
+ * all logs were closed cleanly.
  */
 async function closeAll(
   logs: Iterable<PartitionLog>,

@@ -58,7 +58,10 @@ export class LogStartup {
     return this.#previousBrokerEpoch === Infinity ? -1 : this.#previousBrokerEpoch;
   }
 
-  /** Opens the logs of the directories. Throws DiskError: "locked" when another process uses one. */
+  /**
+   * Opens the logs of the directories. Throws DiskError, with code "locked" if another process uses one of the
+   * directories.
+   */
   async open(directories: readonly LogDirectory[]): Promise<void> {
     const late = await runSteps(this.#open(directories), { loop: this.#context, what: "log: start" });
     if (late.length > 0) await this.unchecked.start(late, this.#options.checkLater!.isUrgent);

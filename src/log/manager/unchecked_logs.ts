@@ -26,9 +26,9 @@ export interface UncheckedLogsParts {
 interface Unchecked {
   readonly found: FoundPartition;
   readonly bytes: number;
-  /** There were too many open files or no disk space: it is tried again later. */
+  /** True while the log waits for a retry, after too many open files or a full disk. */
   isResting: boolean;
-  /** Its partition is deleted. */
+  /** True if the log's partition has been deleted. */
   isDeleted: boolean;
 }
 
@@ -39,7 +39,7 @@ const RETRY_MS = 5_000;
 const PROGRESS_INTERVAL_MS = 10_000;
 
 export class UncheckedLogs {
-  /** Called when the log of a partition is open, in the same turn, and when it is gone. */
+  /** Called when the log of a partition has been opened (in the same turn), and also when the log is gone. */
   onSettled: (partition: TopicPartition) => void = () => {};
   /** Called when all logs are open, except the lost ones. */
   onDone: () => void = () => {};
@@ -47,7 +47,7 @@ export class UncheckedLogs {
   readonly #parts: UncheckedLogsParts;
   /** By name, in the order of the checks when no log is requested. */
   readonly #logs = new Map<string, Unchecked>();
-  /** The logs among them that were requested. */
+  /** The unchecked logs that were requested. */
   readonly #wanted = new Set<Unchecked>();
   readonly #running = new Map<Unchecked, Promise<void>>();
   /** Logs whose disk has failed: the next start tries them again. */
@@ -151,7 +151,10 @@ export class UncheckedLogs {
     return undefined;
   }
 
-  /** One log is checked at a time, but requested logs do not wait for unrequested or much longer ones. */
+  /**
+   * Normally one log is checked at a time. As an exception, a requested log does not wait for a log that is unrequested
+   * or much longer.
+   */
   #mayBegin(next: Unchecked): boolean {
     const running = [...this.#running.keys()];
     if (!this.#wanted.has(next)) return running.length === 0;

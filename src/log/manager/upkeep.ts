@@ -18,7 +18,9 @@ const UNFLUSHED_MS = 60_000;
 export interface UpkeepIntervals {
   /** `producer.id.expiration.check.interval.ms`; ten minutes by default. */
   readonly producerIdCheckIntervalMs?: number;
-  /** `log.flush.offset.checkpoint.interval.ms` and the one for log start offsets; a minute by default. */
+  /**
+   * `log.flush.offset.checkpoint.interval.ms`, also used for the checkpoints of log start offsets; a minute by default.
+   */
   readonly checkpointIntervalMs?: number;
   /**
    * Recovery points are saved early once they have advanced over this many bytes of rolled segments; 256 MiB by
@@ -57,7 +59,8 @@ export function startUpkeep(
     log.rollIfOld();
     if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
   });
-  // A busy node writes tens of gigabytes in one interval, and a recovery would read all of them again.
+  // Saves recovery points before the interval ends. A busy node writes tens of gigabytes in one interval, and a
+  // recovery would read all of them again.
   let savedBytes = 0;
   const saveRecoveryPointsEarly = async () => {
     if (activity.settledBytes - savedBytes < checkpointBytes) return;
@@ -84,9 +87,9 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 }
 
 /**
- * Limits the data to check after a power cut to a fixed period of time, however busy the node is. Flushes one log after
- * the other: the operating system has already written most of the data, and nobody waits. Logs without an inventory get
- * one.
+ * Flushes old data, so that the check after a power cut covers only a fixed period of time, however busy the node is.
+ * Logs are flushed one at a time, because the operating system has already written most of the data and nobody waits
+ * for the flush. Also saves an inventory for logs that have none.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {
@@ -104,7 +107,7 @@ export async function writeCheckpoints(
   for (const directory of directories) await directory.writeCheckpoint(kind);
 }
 
-/** How long ago a log that has unflushed records was last flushed; -1 for any other log. */
+/** The time since the last flush of a log; -1 if the log has no unflushed records or is offline. */
 function unflushedMs(log: PartitionLog, clock: Clock): number {
   if (log.offline !== null || log.flushedOffset >= log.logEndOffset) return -1;
   return clock.monotonicMs() - log.flusher.lastFlushMs;

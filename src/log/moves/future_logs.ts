@@ -39,7 +39,7 @@ export class FutureLogs {
   readonly #context: LogContext;
   readonly #logs: OpenLogs;
   readonly #isClosed: () => boolean;
-  /** By the names of the logs that they are copies of. */
+  /** The copies, keyed by the name of the original log. */
   readonly #copies = new Map<string, PartitionLog>();
   /** Logs that have moved, and are still open for their readers. */
   readonly #left = new Set<PartitionLog>();
@@ -82,10 +82,10 @@ export class FutureLogs {
     this.#logs.attach(log, directory, disk);
     try {
       if (topicId !== null) await log.saveTopicId(topicId);
-      // The checkpoint files may have entries of an earlier log with that name.
+      // Rewrites the checkpoint files, because they may have entries of an earlier log with the same name.
       await directory.writeCheckpoints();
     } catch (error) {
-      // The partition was deleted or sent elsewhere meanwhile, and the copy's directory was removed.
+      // Meanwhile the partition was deleted or its move got another target, so the copy's directory was removed.
       if (this.#copies.get(name) !== log) return log;
       // A repeated request for the move must not find an abandoned copy.
       this.drop(name);
@@ -113,8 +113,8 @@ export class FutureLogs {
   }
 
   /**
-   * Removes what a deleted partition has in other directories: its copy, and the log that it has moved from. The
-   * next log of that name may get either directory.
+   * Removes the leftovers of a deleted partition in other directories: its copy, and the old log of a finished move.
+   * The next log with this name may be placed in either directory.
    */
   forget(name: string): void {
     this.drop(name);
@@ -144,15 +144,15 @@ export class FutureLogs {
   }
 
   /**
-   * Replaces a log with its complete copy. Synchronous, so that nothing is appended in between. Throws DiskError; then
-   * nothing has changed.
+   * Replaces a log with its complete copy. This is synchronous, so that nothing is appended in between. Throws
+   * DiskError; then nothing has changed.
    */
   finish(current: PartitionLog): PartitionLog {
     const logs = this.#logs;
     const next = this.#copies.get(current.name)!;
     const [from, disk] = [logs.directoryOf(current), logs.diskOf(current)];
-    // Until the old directory is marked as deleted, both directories have the name. The marker shows the next start
-    // which one is the old one.
+    // Until the old directory is marked as deleted, both directories have the log's name. The marker tells the next
+    // start which directory is the old one.
     const marker = join(current.directory, MOVED_MARKER);
     disk.open(marker, { create: true }).close();
     try {
@@ -169,7 +169,10 @@ export class FutureLogs {
     return next;
   }
 
-  /** Removes a log that has moved, once its successor is as durable as it was and its readers had time to end. */
+  /**
+   * Removes the old log after a move. First waits until the new log is as durable as the old log was, and until reads
+   * of the old log have had time to end.
+   */
   async #leave(
     current: PartitionLog,
     next: PartitionLog,
@@ -177,7 +180,8 @@ export class FutureLogs {
   ): Promise<void> {
     try {
       if (!await next.flushWithNames()) return;
-      // Deleted records must stay deleted. A full disk saves this offset with its next checkpoints.
+      // Saves the log start offset, so that deleted records stay deleted. If the disk is full, the next checkpoints
+      // save the offset.
       await to.writeCheckpoint("logStartOffsets").catch((error) => {
         if (!(error instanceof DiskError && error.isPassing)) throw error;
       });
@@ -187,7 +191,7 @@ export class FutureLogs {
       await from.writeCheckpoints();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // The next start finds the rest.
+      // The next start finds the remaining files.
       this.#context.report({ kind: "moved", log: current.name, message: error.message });
     }
   }
@@ -202,7 +206,7 @@ export class FutureLogs {
 /** How long a read of a log that has moved may still take. */
 const OPEN_READS_MS = 1_000;
 
-/** Begins a copy at `offset`, with its log's producer state before that offset. */
+/** Restarts a copy at `offset`, with the producer state that the original log had before that offset. */
 export function beginAnew(
   copy: PartitionLog,
   current: PartitionLog,
@@ -214,7 +218,7 @@ export function beginAnew(
 /** Truncates a copy where it diverges from its log: the log may have been truncated since the copy was made. */
 export async function matchLogs(copy: PartitionLog, current: PartitionLog): Promise<void> {
   const { epochs, logEndOffset, logStartOffset } = copy;
-  // It may not know the producers yet.
+  // An empty copy may not have the producer state yet.
   if (logEndOffset === logStartOffset) return await beginAnew(copy, current);
   const common = epochs.latestEpoch < 0
     ? logEndOffset

@@ -23,7 +23,7 @@ export interface LogMoverSettings {
   readonly isReady: (log: PartitionLog) => boolean;
   /** A log has a successor, which is to be used from now on. */
   readonly onMoved: (log: PartitionLog, next: PartitionLog) => void;
-  /** A log stays where it is, because it or its copy cannot be used. */
+  /** Called when a move is given up because the log or its copy cannot be used. The log stays where it is. */
   readonly onGivenUp: (log: PartitionLog, reason: string) => void;
 }
 
@@ -31,7 +31,10 @@ export interface LogMoverSettings {
 const PAUSE_MS = 250;
 /** The retry interval when a copy cannot replace its log yet. */
 const RETRY_MS = 10;
-/** How much new data, in reads, may arrive while the copy is flushed and still be copied at once. */
+/**
+ * Limits the data that arrives during the flush of the copy, counted in reads. Up to this limit, the data is copied in
+ * one step.
+ */
 const LAST_READS = 16;
 
 export class LogMover {
@@ -76,7 +79,7 @@ export class LogMover {
       if (this.#stopped || this.#running.size >= this.#settings.atOnce()) return;
       const log = this.#logs.named(copy.name);
       if (log === undefined || this.#running.has(log) || copy.offline !== null) continue;
-      // Such a move would end at once, and begin again for ever.
+      // Skips closed logs. Their move would end at once and then restart forever.
       if (log.closed || copy.closed) continue;
       this.#running.add(log);
       void this.#run(log, copy).finally(() => {
@@ -122,7 +125,7 @@ export class LogMover {
   #giveUp(log: PartitionLog, copy: PartitionLog, reason: string): void {
     if (this.#stopped) return;
     this.#settings.onGivenUp(log, reason);
-    // A copy on a failed disk stays for the next start, which retries.
+    // A copy on a failed disk is kept, so that the next start can retry the move.
     if (copy.offline === null) this.#logs.futures.drop(log.name);
   }
 
@@ -137,13 +140,13 @@ export class LogMover {
     try {
       bytes = await readSlice(log, copy.logEndOffset, log.logEndOffset);
     } catch (error) {
-      // Retention has overtaken the copy, so the copy restarts.
+      // Retention has deleted records that were not copied yet, so the copy restarts.
       if (copy.logEndOffset < log.logStartOffset) return;
       throw error;
     }
     if (truncations !== log.truncations || !this.#isWanted(log, copy)) return;
     const from = bytes.length === 0 ? copy.logEndOffset : new BatchView(bytes).baseOffset;
-    // Records were deleted up to the middle of a batch, so the copy begins with that batch.
+    // The log start offset is in the middle of a batch, so the copy must begin with that whole batch.
     if (from < copy.logEndOffset && copy.logEndOffset <= log.logStartOffset) {
       await beginAnew(copy, log, from);
       if (truncations !== log.truncations || !this.#isWanted(log, copy)) return;
@@ -153,7 +156,10 @@ export class LogMover {
     await timers.yield();
   }
 
-  /** Copies the last batches and replaces the log, in one turn of the loop. False when it must wait longer. */
+  /**
+   * Copies the last batches and replaces the log, in one turn of the event loop. Returns false if that is not possible
+   * yet.
+   */
   #finish(log: PartitionLog, copy: PartitionLog, truncations: number): boolean {
     if (truncations !== log.truncations || !this.#isWanted(log, copy) || !this.#settings.isReady(log)) {
       return false;

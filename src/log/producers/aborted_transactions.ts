@@ -4,8 +4,9 @@ import type { TxnIndexEntry } from "../inspect/index_entries.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 /**
- * The aborted transactions with records between `offset` and the end of the read, in the order of their ends. The end
- * of the read is computed only when there are aborted transactions, because it may need a walk over the batches.
+ * Returns the aborted transactions that have records between `offset` and the end of the read, ordered by where they
+ * end. Computing the end of the read may need a scan of the batches, so it is done only if there are aborted
+ * transactions.
  */
 export function abortedTransactions(
   log: PartitionLog,
@@ -15,7 +16,7 @@ export function abortedTransactions(
   const found: TxnIndexEntry[] = [];
   let endOffset = -1;
   const { list } = log.segments;
-  // A transaction is in the index of the segment that has its end.
+  // An aborted transaction is in the index of the segment in which it ends.
   for (let number = log.segments.indexOf(offset); number < list.length; number++) {
     const { abortedTxns } = list[number]!;
     if (abortedTxns === null || abortedTxns.count === 0) continue;
@@ -23,7 +24,7 @@ export function abortedTransactions(
     for (let at = abortedTxns.ceiling(offset); at < abortedTxns.count; at++) {
       const entry = abortedTxns.at(at);
       if (entry.firstOffset < endOffset) found.push(entry);
-      // Transactions that end later began after the last stable offset of that time.
+      // The search can stop: transactions that end later began after this entry's last stable offset.
       if (entry.lastStableOffset >= endOffset) return found;
     }
   }

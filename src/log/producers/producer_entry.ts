@@ -39,7 +39,7 @@ export class ProducerEntry {
   lastTimestampMs = -1;
   /** The offset at which the open transaction begins; -1 when none is open. */
   currentTxnFirstOffset = -1;
-  /** The last batches of the current epoch, oldest first; none when it has written only markers. */
+  /** The last batches of the current epoch, oldest first; empty if the epoch has only markers. */
   readonly batches: WrittenBatch[] = [];
 
   constructor(producerId: Long) {
@@ -51,7 +51,7 @@ export class ProducerEntry {
     return this.batches.length === 0 ? -1 : this.batches[this.batches.length - 1]!.lastSequence;
   }
 
-  /** True when `firstSequence` is the one that follows the last. */
+  /** True if `firstSequence` directly follows the last sequence. */
   isNext(firstSequence: number): boolean {
     return firstSequence === (this.lastSequence + 1) % SEQUENCES;
   }
@@ -89,8 +89,8 @@ export class ProducerEntry {
   }
 
   /**
-   * The producer's state before `offset`, as far as its kept batches show; null when the producer may be new since
-   * then.
+   * Reconstructs the producer's state before `offset` from its kept batches. Returns null if the producer may not have
+   * existed before that offset.
    */
   before(offset: number): ProducerEntry | null {
     const then = this.copy();
@@ -111,8 +111,8 @@ export class ProducerEntry {
   }
 
   /**
-   * Writes the producer to a snapshot: one entry per batch, oldest first, so that a producer may retry any of them
-   * after a restart. Kafka writes only the last entry, and uses the last when it finds several.
+   * Writes the producer to a snapshot, with one entry per batch, oldest first. This lets a producer retry any of these
+   * batches after a restart. Kafka writes only the last entry, and uses only the last entry if it finds several.
    */
   writeTo(snapshot: ProducerSnapshotWriter): void {
     const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset, lastTimestampMs } = this;

@@ -13,7 +13,10 @@ const CRC_AT = 2;
 const ENTRIES_AT = 6;
 const ENTRY_BYTES = 46;
 
-/** A producer and one of its batches in a snapshot; of several entries the last counts. */
+/**
+ * A snapshot entry: a producer and one of its batches. If a producer has several entries, the last one has its current
+ * state.
+ */
 export interface ProducerSnapshotEntry {
   readonly producerId: Long;
   readonly producerEpoch: number;

@@ -33,14 +33,18 @@ export interface CompletedTxn {
 
 /**
  * A pending request that asks a transaction's coordinator whether the partition is part of the transaction (KIP-890). A
- * marker that arrives before the response cancels the request: the batch would begin a transaction that never ends.
+ * marker that arrives before the response cancels the request. Otherwise the batch would begin a transaction that never
+ * ends.
  */
 export interface VerificationGuard {
   readonly producerId: Long;
   readonly producerEpoch: number;
   /** The client raises its epoch with each transaction, so that its first batch here has sequence 0 (KIP-890). */
   readonly beginsAtZero: boolean;
-  /** The lowest sequence of the batches that wait for the coordinator: this batch must be appended first. */
+  /**
+   * The lowest sequence among the batches that wait for the coordinator. The batch with this sequence must be appended
+   * first.
+   */
   lowestSequence: number;
   /** The time of the last verification request, in wall-clock milliseconds. */
   askedMs: number;
@@ -57,7 +61,8 @@ export interface VerificationOptions {
 /** The leader's information about a marker, in addition to its batch. */
 export interface MarkerOptions {
   /**
-   * From 2 on the coordinator raises the epoch with each transaction, so that a late marker can be detected (KIP-1228).
+   * From version 2 on, the coordinator bumps the epoch with each transaction, so that a late marker can be detected
+   * (KIP-1228).
    */
   readonly transactionVersion: number;
 }
@@ -77,7 +82,7 @@ export function endTxnMarkerOf(batch: BatchView): EndTxnMarker | null {
     if (type !== "Abort" && type !== "Commit") return null;
     return { aborted: type === "Abort", coordinatorEpoch: readEndTxnMarker(cursor.value) };
   } catch {
-    // The CRC is correct, so the batch was written like this: it is no marker.
+    // The CRC is correct, so the batch is not corrupt. It is just not a marker.
     return null;
   }
 }
@@ -97,7 +102,10 @@ export type KnownProducers = Pick<
 
 export class ProducerState {
   readonly #producers = new Map<Long, ProducerEntry>();
-  /** The first offsets of open transactions by producer id, ascending: a transaction begins where the log ends. */
+  /**
+   * The first offsets of open transactions, by producer id. They are in ascending order, because each transaction
+   * begins at the end of the log.
+   */
   readonly #ongoing = new Map<Long, number>();
   /** Transactions whose markers the high watermark has not passed yet, in marker order. */
   #unreplicated: CompletedTxn[] = [];
@@ -143,7 +151,10 @@ export class ProducerState {
     return undefined;
   }
 
-  /** The first offset that is not decided: of an open transaction or one whose marker is not replicated; or -1. */
+  /**
+   * The first offset of the earliest undecided transaction, or -1. A transaction is undecided while it is open or its
+   * marker is not replicated.
+   */
   get firstUnstableOffset(): number {
     if (this.#firstUnstable === NOT_SEARCHED) this.#firstUnstable = this.#findFirstUnstable();
     return this.#firstUnstable;
@@ -176,7 +187,10 @@ export class ProducerState {
     };
   }
 
-  /** Null when the producer's transaction is open here, so that its coordinator need not be asked. */
+  /**
+   * Returns null if the producer's transaction is already open here, because then no verification by the coordinator is
+   * needed.
+   */
   startVerification(
     producerId: Long,
     producerEpoch: number,
@@ -213,12 +227,12 @@ export class ProducerState {
     return isFirstMissing ? "out-of-order-sequence" : null;
   }
 
-  /** The batch that `batch` repeats, one of the last five of its producer; null when it is new. */
+  /** Finds the original of a duplicate `batch` among its producer's last five batches; null if `batch` is new. */
   findDuplicate(batch: BatchView): WrittenBatch | null {
     return this.#producers.get(batch.producerId)?.findDuplicate(batch) ?? null;
   }
 
-  /** Why a client's batch with a producer id does not continue the log; null when it does. */
+  /** Checks a client's batch that has a producer id. Returns the reason to reject it, or null if it may be appended. */
   check(batch: BatchView): ProducerFault | null {
     return checkBatch(this.#producers.get(batch.producerId), batch);
   }
@@ -229,7 +243,7 @@ export class ProducerState {
     return entry !== undefined && batch.producerEpoch < entry.producerEpoch;
   }
 
-  /** Whether a coordinator's marker may be appended; null when it may. */
+  /** Checks a coordinator's marker. Returns the reason to reject it, or null if it may be appended. */
   checkMarker(batch: BatchView, options?: MarkerOptions): ProducerFault | null {
     const entry = this.#producers.get(batch.producerId);
     if (entry === undefined) return null;
@@ -252,8 +266,8 @@ export class ProducerState {
   }
 
   /**
-   * Notes a batch that is in the log from `firstOffset` to `lastOffset`; does nothing without a producer id.
-   * Returns the transaction that it ended, if it did.
+   * Updates the state with a batch that is in the log from `firstOffset` to `lastOffset`. Ignores a batch without a
+   * producer id. Returns the transaction that the batch ended, if any.
    */
   apply(batch: BatchView, firstOffset: number, lastOffset: number): CompletedTxn | null {
     const { producerId } = batch;
@@ -263,7 +277,8 @@ export class ProducerState {
     entry.addBatch(batch, lastOffset);
     if (!batch.isTransactional) return null;
     if (this.#guards.size > 0) this.#guards.delete(producerId);
-    // Compaction in earlier versions left empty batches of transactions whose markers are gone.
+    // An empty batch opens no transaction. Compaction in earlier versions left empty batches of transactions whose
+    // markers are gone.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
@@ -291,7 +306,7 @@ export class ProducerState {
     entry.currentTxnFirstOffset = -1;
     this.#ongoing.delete(entry.producerId);
     this.#guards.delete(entry.producerId);
-    // A marker of a transaction that wrote nothing here ends nothing.
+    // The transaction wrote no records to this partition, so its marker has nothing to end.
     if (firstOffset < 0) return null;
     const completed = { producerId: entry.producerId, firstOffset, lastOffset, aborted: marker.aborted };
     this.#unreplicated.push(completed);
@@ -334,8 +349,9 @@ export class ProducerState {
   }
 
   /**
-   * The snapshot for a copy of the log that begins at `offset`, so that the copy detects duplicates of batches that it
-   * does not hold; empty when no producer wrote before. Later state follows from the copy's own batches.
+   * Encodes the snapshot for a copy of the log that begins at `offset`. With it, the copy detects duplicates of batches
+   * that it does not hold. The snapshot is empty if no producer wrote before `offset`. Later state follows from the
+   * copy's own batches.
    */
   encodeBefore(offset: number): Uint8Array {
     const earlier = [...this.#producers.values()].flatMap((entry) => entry.before(offset) ?? []);
@@ -367,14 +383,14 @@ const NOT_SEARCHED = -2;
 const LAST_EPOCH = 32767;
 
 /**
- * Whether the open transaction began after a marker that has the producer's epoch; a marker's epoch is above the epoch
- * of the transaction that it ended. Without an open transaction, the marker is a retry after a lost response.
+ * Whether the open transaction began after a marker with the producer's current epoch. A marker has a higher epoch than
+ * the transaction that it ends. If no transaction is open, the marker is a retry after a lost response.
  */
 function isOfLaterTxn(entry: ProducerEntry): boolean {
   return entry.currentTxnFirstOffset >= 0 && entry.producerEpoch < LAST_EPOCH;
 }
 
-/** Why a client's batch may not follow its producer's known batches; null when it may. */
+/** Checks a client's batch against its producer's known batches. Returns the reason to reject it, or null. */
 export function checkBatch(entry: ProducerEntry | undefined, batch: BatchView): ProducerFault | null {
   // The producer is unknown, perhaps because it expired or its records were deleted: any sequence is accepted.
   if (entry === undefined || entry.producerEpoch < 0) return null;

@@ -1,6 +1,6 @@
 /**
- * Locates the records of a read in a segment's file, using the index and a few batch headers, when all of them are in
- * the page cache. Then nothing here waits for the disk, and the records themselves need not be read.
+ * Locates the records of a read in a segment's file, using the index and a few batch headers. Works only if all this
+ * data is in the page cache. Nothing here waits for the disk, and the records themselves are not read.
  */
 
 import type { DiskFile } from "../../platform/disk.ts";
@@ -17,10 +17,12 @@ export interface CachedReadOptions extends ReadOptions {
 
 type IndexedRead = CachedReadOptions & { readonly index: OffsetIndex };
 
-/** How many batches after an index entry are read: there may be many small ones, or a large one. */
+/**
+ * The most batches to read after an index entry. An entry may be followed by many small batches or by one large batch.
+ */
 const MAX_STEPS = 64;
 
-/** The header of a batch in a file, one at a time. */
+/** Reads batch headers from a file, one at a time. */
 class HeaderReader extends BatchView {
   /** Where in the file the batch begins. */
   position = 0;
@@ -48,7 +50,10 @@ class HeaderReader extends BatchView {
     return true;
   }
 
-  /** Reads the header at `position`; false when no whole batch is there, or the header not in the cache. */
+  /**
+   * Reads the header at `position`. Returns false if no whole batch is there, or if the header is not in the page
+   * cache.
+   */
   moveTo(position: number): boolean {
     if (position >= this.#end || !this.isCached(position, BATCH_HEADER_BYTES)) return false;
     if (this.#file.readNow(this.bytes, position) < headerBytes(this.#end - position)) return false;
@@ -64,8 +69,9 @@ class HeaderReader extends BatchView {
 const scratch = new Uint8Array(BATCH_HEADER_BYTES);
 
 /**
- * Whole batches from the segment that holds an offset. Null when the cold read, which waits for the disk, must handle
- * the case: nothing in the cache, no index in memory, damage, or only empty batches.
+ * Reads whole batches from the segment that holds an offset. Returns null if the cold read, which waits for the disk,
+ * must take over. That happens if the data is not cached, the index is not in memory, there is damage, or all batches
+ * are empty.
  */
 export function readCached(
   log: PartitionLog,
@@ -80,22 +86,26 @@ export function readCached(
   if (options.skipEmptyBatches === true && header.recordsCount === 0) return null;
   const { position, sizeBytes } = header;
   const isLarge = sizeBytes > options.maxBytes;
-  // The remaining space of a nearly full response is offered to each following partition.
+  // This case is common: when a response is nearly full, each following partition is read with the little space that
+  // remains.
   if (isLarge && !options.minOneBatch) return NO_RECORDS;
   if (!header.isCached(position, isLarge ? sizeBytes : options.maxBytes)) return null;
   const { to, endOffset } = isLarge ? endOf(header) : findEnd(header, { ...options, index });
-  // Bytes from the disk are checked against their checksums once, by the cold read.
+  // Bytes from the disk must have their checksums verified once. The cold read does that.
   if (!segment.isSound(position, to)) return null;
   const isIntact = () => log.truncations === truncations;
   const records = new FileRecords({ segment, position, byteLength: to - position, endOffset, isIntact });
   return { kind: "records", records };
 }
 
-/** Moves to the batch that holds the offset, shortly after the index entry; false when no such batch is readable. */
+/**
+ * Moves to the batch that holds the offset, which is shortly after the index entry. Returns false if no such batch is
+ * readable.
+ */
 function findFirst(header: HeaderReader, { index, offset, upTo, maxBytes }: IndexedRead): boolean {
   const entry = index.floor(offset);
   const position = index.positionFor(offset);
-  // One system call, instead of one for each header and one for the records.
+  // Checks the whole range with one system call, instead of one call for each header and one for the records.
   header.isCached(position, maxBytes);
   if (!header.moveTo(position)) return false;
   if (entry >= 0 && header.lastOffset !== index.offsetAt(entry)) return false;
@@ -117,11 +127,11 @@ function findEnd(
   const limit = header.position + maxBytes;
   const first = endOf(header);
   let end = first;
-  // The last entry within the range saves the walk up to its batch.
+  // Jumps to the last index entry within the range, to avoid scanning the batches before it.
   let entry = Math.min(index.floorPosition(limit - BATCH_HEADER_BYTES), index.floor(upTo - 1));
   let tooLongAt = -1;
   for (; entry >= 0 && index.positionAt(entry) >= first.to; entry--) {
-    // The scan from the first batch reports the error.
+    // If the index entry is wrong, the scan starts from the first batch instead and reports the error.
     if (!header.moveTo(index.positionAt(entry)) || header.lastOffset !== index.offsetAt(entry)) break;
     if (header.nextPosition > limit) {
       tooLongAt = header.position;

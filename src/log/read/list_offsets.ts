@@ -48,7 +48,8 @@ export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch
       log,
       (segment) => isCut(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
     );
-    // Kafka indexes batches that compaction has left without records; then the batches themselves must be read.
+    // Kafka also indexes batches that compaction has emptied. If the index points to such a batch, the batches
+    // themselves must be searched.
     if (found !== "gone") return found;
     const again = yield* findLargest(log, (each) => largestOfRecords(log, each));
     return again === "gone" ? null : again;
@@ -88,7 +89,7 @@ async function search(
     return isDoubtful ? "storage-error" : found;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // A segment was removed meanwhile: repeats the search.
+    // A segment was removed meanwhile, so the search is repeated.
     if (isAboutRemoved(error) && !log.closed) return await search(log, find, { isFirstMatch });
     if (!log.closed && !error.isPassing) log.fail(error);
     return "storage-error";
@@ -105,7 +106,7 @@ export async function largestTimestamp(log: PartitionLog, segment: Segment): Pro
   return segment.maxTimestamp;
 }
 
-/** The largest timestamp of those records of a segment that are not below the log start offset. Throws DiskError. */
+/** The largest timestamp in a segment, ignoring records below the log start offset. Throws DiskError. */
 function* largestOfRecords(log: PartitionLog, segment: Segment): Steps<Long> {
   const { offsets } = yield* waitFor(log.segments.ensureIndexes(segment, log.config.indexIntervalBytes));
   const { logStartOffset } = log;
@@ -219,7 +220,7 @@ export interface WantedRecord {
   readonly startOffset: number;
 }
 
-/** The first of a batch's records that is wanted; "large" when it would take long to find. */
+/** Finds the first matching record in a batch. Returns "large" if the search would take too long. */
 function firstRecordAt(batch: BatchView, wanted: WantedRecord): TimestampSearch | "large" {
   try {
     return finish(recordSteps(batch, new RecordCursor(batch, { maxBytes: AT_ONCE_BYTES }), wanted));

@@ -17,7 +17,7 @@ import type { PartitionLog } from "../partition_log.ts";
 import { isAboutRemoved, type Segment, type SegmentIndexes } from "../segments/segment.ts";
 import { MISLED, readSegment, SegmentDamage, type SegmentRead } from "./segment_read.ts";
 
-/** Whole batches from the one that holds `fetchOffset` on, or why there are none. */
+/** Reads whole batches, starting with the batch that holds `fetchOffset`. If there are none, returns the reason. */
 export async function loadRecords(
   log: PartitionLog,
   fetchOffset: number,
@@ -41,7 +41,7 @@ export async function loadRecords(
     ) {
       return await readAgain(log, fetchOffset, maxBytes, options);
     }
-    // If records were deleted meanwhile, it is no longer known which of them belong to aborted transactions.
+    // If records were deleted during the read, it is no longer known which of them belong to aborted transactions.
     const isDeleted = fetchOffset < log.logStartOffset;
     if (bytes.length === 0) return isDeleted ? OUT_OF_RANGE : NO_RECORDS;
     const giveBack = () => log.context.pool.readBuffers.release(bytes);
@@ -85,7 +85,7 @@ async function readFrom(
     const next = last instanceof SegmentDamage ? null : endOfEmpty(last);
     if (next === null) return last;
     const more = await readNext(log, next, maxBytes, options);
-    // If nothing follows, the empty batches show the reader how far the log reaches.
+    // If no batch follows, returns the empty batches. They show the reader how far the log reaches.
     if (more instanceof SegmentDamage || more.length === 0) return last;
     last = more;
   }

@@ -31,17 +31,17 @@ export interface RecordsSource extends BytesSource {
   readonly staysInFile?: boolean;
 }
 
-/** Whole batches, the first of which holds the offset asked for; none when there is nothing to read yet. */
+/** Whole batches, starting with the batch that holds the requested offset. Empty if there is nothing to read yet. */
 export interface ReadRecords {
   readonly kind: "records";
-  /** Valid until it is written; write it once and soon. */
+  /** The records are valid only until they are written. Write them once, and soon. */
   readonly records: RecordsSource;
 }
 
 /** The bytes are not in memory. */
 export interface ColdRead {
   readonly kind: "cold";
-  /** Reads them without stalling the loop. */
+  /** Reads the records without blocking the event loop. */
   load(): Promise<ReadRecords | ReadRefused>;
 }
 

@@ -32,7 +32,7 @@ export function readLog(
   if (isNearEnd(log, fetchOffset)) tail.onReader();
   if (fetchOffset >= upTo) return NO_RECORDS;
   const { minOneBatch } = options;
-  // A request whose response is already full still reads its other partitions.
+  // A fetch still reads its remaining partitions when its response is already full. These reads return no records.
   if (maxBytes <= 0 && !minOneBatch) return NO_RECORDS;
   if (fetchOffset >= tail.firstOffset) {
     const records = tail.slice(fetchOffset, maxBytes, { upTo, minOneBatch });
@@ -43,7 +43,10 @@ export function readLog(
   return { kind: "cold", load: () => loadRecords(log, fetchOffset, maxBytes, { ...options, upTo }) };
 }
 
-/** Records from the system's cache; null when they are not there or this read fails, and a cold read must follow. */
+/**
+ * Reads records from the page cache. Returns null if they are not cached or the read fails; the caller must then do a
+ * cold read.
+ */
 function tryCached(log: PartitionLog, options: CachedReadOptions): LogRead | null {
   if (log.isBusy) return null;
   try {

@@ -68,7 +68,7 @@ export class ReadBuffers {
     this.#lent.delete(buffer);
     const roomBytes = this.#options.keptBytes - buffer.byteLength;
     if (roomBytes < 0) return;
-    // Readers may need other sizes now than before.
+    // Evicts the oldest free buffers, because readers may now need other sizes.
     while (this.#freeBytes > roomBytes || this.#free.length === KEPT_COUNT) this.#remove(0);
     this.#free.push(buffer);
     this.#freeBytes += buffer.byteLength;

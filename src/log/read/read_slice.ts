@@ -6,7 +6,10 @@ import type { ReadRecords, ReadRefused } from "./log_read.ts";
 /** The size of a read, small enough not to block the event loop. */
 const SLICE_BYTES = 256 * 1024;
 
-/** Whole batches from the one that holds `offset` on, at least one if there is one below `upTo`. Throws otherwise. */
+/**
+ * Reads whole batches, starting with the batch that holds `offset`. Returns at least one batch if any exists below
+ * `upTo`. Throws if it cannot.
+ */
 export async function readSlice(log: PartitionLog, offset: number, upTo: number): Promise<Uint8Array> {
   const first = log.read(offset, SLICE_BYTES, { upTo, minOneBatch: true, checkEpochs: log.isRepairable });
   return bytesOf(log, offset, first.kind === "cold" ? await first.load() : first);

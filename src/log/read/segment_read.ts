@@ -14,7 +14,9 @@ const SLACK_BYTES = 8 * 1024;
 export interface SegmentReadOptions extends ReadOptions {
   readonly offset: number;
   readonly maxBytes: number;
-  /** The segment's index, for the start of the read. It is not trusted: a wrong one counts as damage. */
+  /**
+   * The segment's index, used to find the start of the read. The index is not trusted: a wrong entry counts as damage.
+   */
   readonly index: OffsetIndex;
 }
 
@@ -22,7 +24,7 @@ export interface SegmentReadOptions extends ReadOptions {
 export interface SegmentTruth {
   /** The exclusive end offset of the segment. */
   readonly endOffset: number;
-  /** The epochs that the batches must be of; null where it does not matter. */
+  /** The leader epochs that the batches must match; null to skip this check. */
   readonly epochs: KnownEpochs | null;
   /** See {@link PartitionLog.readsPastGaps}. */
   readonly readsPastGaps: boolean;
@@ -41,8 +43,8 @@ export class SegmentDamage {
 }
 
 /**
- * Whole valid batches in a buffer of {@link Segment.readBuffers} (empty when the first batch has to wait), or the
- * reason for the failure.
+ * Whole valid batches in a buffer of {@link Segment.readBuffers}, or the reason for the failure. The buffer is empty if
+ * the first batch cannot be returned yet.
  */
 export type SegmentRead = Uint8Array | SegmentDamage;
 
@@ -53,8 +55,8 @@ const MISSING = new SegmentDamage("found a different batch at the expected posit
 const SHORTENED = new SegmentDamage("the file is shorter than expected");
 
 /**
- * Reads whole batches from the one that holds an offset on; null when no batch of the segment reaches the offset, so
- * that it lies in a later one. Throws DiskError.
+ * Reads whole batches, starting with the batch that holds an offset. Returns null if all batches of the segment end
+ * before the offset, which is then in a later segment. Throws DiskError.
  */
 export async function readSegment(
   segment: Segment,
@@ -100,7 +102,7 @@ export async function readSegment(
   return search.isMissing(truth.endOffset) ? MISSING : null;
 }
 
-/** The wanted part of a buffer, once it is verified. `position` is where the buffer begins in the file. */
+/** Verifies the wanted part of a buffer and returns that part. `position` is where the buffer begins in the file. */
 function sound(segment: Segment, bytes: Uint8Array, wanted: BatchesWanted, position: number): SegmentRead {
   const end = endOfSound(bytes, wanted);
   if (typeof end === "string") {
@@ -164,7 +166,8 @@ class OffsetSearch {
         if (lastOffset >= this.#offset) {
           if (baseOffset <= this.#offset) return true;
           if (isMissing) return MISSING;
-          // A damaged batch with too small an end offset looks like a gap.
+          // If damage has lowered the end offset of the previous batch, that looks like a gap. So its checksum is
+          // verified.
           const isHidden = previousAt >= 0 && verifyBatch(bytes, previousAt) === "crc mismatch";
           return isHidden ? MISSING : true;
         }
@@ -173,7 +176,7 @@ class OffsetSearch {
       previousAt = at;
       batch.at = at + batch.sizeBytes;
     }
-    // Without any progress the file is shorter than the segment.
+    // A read that makes no progress means that the file is shorter than the segment.
     return batch.at > 0 ? false : SHORTENED;
   }
 

@@ -19,13 +19,13 @@ export interface BatchesWanted {
   readonly endOffset: number;
   /** The number of segment bytes from the start of the buffer on. */
   readonly remaining: number;
-  /** The epochs that the batches must be of; null where it does not matter. */
+  /** The leader epochs that the batches must match; null to skip this check. */
   readonly epochs: KnownEpochs | null;
 }
 
 /**
- * The end of the valid batches, or the damage. Batches before a damaged batch are not returned either, because it may
- * be their abort marker.
+ * Returns the end of the valid batches, or the damage. If a batch is damaged, the batches before it are not returned
+ * either, because the damaged batch may be their abort marker.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;
@@ -39,7 +39,7 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
     if (end > from) {
       const leavesGap = firstOffsetOf(batch, nextOffset) > nextOffset;
       const following = leavesGap ? offsetAt(bytes, end + batch.sizeBytes, remaining) : null;
-      // The next read begins here, and checks whether the batch is in its place.
+      // The read ends here. The next read begins with this batch and checks its offsets.
       if (following === undefined) break;
       if (isMisplaced(batch, { from: nextOffset, to: endOffset }, following)) break;
     }
@@ -52,7 +52,7 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
 }
 
 /**
- * Where the batch at `at` begins: null when there is none, undefined when it was not read. `remaining` counts the
+ * The base offset of the batch at `at`; null if there is no batch, undefined if it was not read. `remaining` counts the
  * segment's bytes from the start of the buffer.
  */
 export function offsetAt(bytes: Uint8Array, at: number, remaining: number): number | null | undefined {

@@ -11,10 +11,13 @@ import type { Segment } from "../segments/segment.ts";
 
 const SMALLEST_CHUNK_BYTES = 4 * 1024;
 const LARGEST_CHUNK_BYTES = 1024 * 1024;
-/** After this many appended bytes without a read of its end, a log is not cached until it is read again. */
+/**
+ * Caching of a log stops after this many bytes are appended without a read at its end. It resumes with the next read.
+ */
 const UNREAD_BYTES = 16 * 1024 * 1024;
 /**
- * The lower limit before the first read of a log's end: thousands of unread logs would evict the logs that are read.
+ * A smaller limit that applies until the end of a log is first read. Otherwise thousands of unread logs would evict the
+ * logs that have readers.
  */
 const NEVER_READ_BYTES = 4 * 1024;
 /** Larger appends get their own chunk, whose size is a multiple of this. */
@@ -23,7 +26,10 @@ const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 /** Recently appended batches of one segment, contiguous in its file. */
 export interface TailChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Changes when the buffer is given to another chunk, so that an unwritten slice can detect that. */
+  /**
+   * The slot's generation changes when the buffer is reused for another chunk. This lets a slice that is not yet
+   * written detect the reuse.
+   */
   readonly slot: ChunkSlot;
   readonly generation: number;
   readonly owner: LogTail;
@@ -35,7 +41,7 @@ export interface TailChunk {
   length: number;
   /** The offset after the last batch. */
   nextOffset: number;
-  /** Where each batch begins in the chunk, and its last offset relative to {@link baseOffset}: pairs. */
+  /** One pair for each batch: its position in the chunk, and its last offset relative to {@link baseOffset}. */
   batches: Int32Array;
   batchCount: number;
 }
@@ -61,7 +67,10 @@ export class TailCache {
     return this.#usedBytes;
   }
 
-  /** A buffer of `bytes`, taken from the oldest chunks when the budget is used up; null when it is too large. */
+  /**
+   * Allocates a buffer of `bytes`. Evicts the oldest chunks if the budget is used up. Returns null if `bytes` exceeds
+   * the whole budget.
+   */
   allocate(bytes: number): ChunkSlot | null {
     if (bytes > this.budgetBytes) return null;
     while (this.#usedBytes + bytes > this.budgetBytes) {
@@ -88,7 +97,7 @@ export class TailCache {
 
 /**
  * Part of a chunk, or of several consecutive chunks. The bytes stay unchanged if the log is truncated or deleted before
- * they are written. Only if the buffer was reused meanwhile does the slice fall back to the file, provided that the
+ * they are written. If the buffer was reused meanwhile, the slice reads from the file instead. That works only if the
  * file still has the records.
  */
 export class TailSlice implements RecordsSource {
@@ -142,7 +151,8 @@ export class TailSlice implements RecordsSource {
 }
 
 /**
- * The view of a tail for all parts except the log itself. They can read from it, and drop it, which costs only time.
+ * The interface of a tail for all code except the log itself. That code can read the tail, and can clear it, which only
+ * makes reads slower.
  */
 export type RecentRecords = Pick<LogTail, "firstOffset" | "slice" | "onReader" | "clear">;
 
@@ -185,8 +195,8 @@ export class LogTail {
   }
 
   /**
-   * Copies batches that were written to `segment` at `position`. Each must then be reported with {@link noteBatch}.
-   * Returns false when they are too large or nobody reads them; the cache is then empty.
+   * Caches batches that were written to `segment` at `position`. The caller must then report each batch with
+   * {@link noteBatch}. Returns false if the batches are too large or the log has no readers; the cache is then empty.
    */
   append(bytes: Uint8Array, segment: Segment, at: { position: number; baseOffset: number }): boolean {
     if (bytes.length > this.#allowedBytes) {
@@ -266,7 +276,8 @@ export class LogTail {
       to = oneBatchEnd(first, from, upTo);
       return to === from ? null : new TailSlice(first, from, to, null);
     }
-    // Most slices end within their chunk; the others are put together from the back.
+    // Most slices end within their first chunk. A slice that spans several chunks is built from its last part
+    // backwards.
     const parts: number[] = [];
     let left = maxBytes - (to - from);
     let last = first;
@@ -352,7 +363,7 @@ function batchStart(chunk: TailChunk, offset: number): number {
 function batchesEnd(chunk: TailChunk, from: number, maxBytes: number, upTo: number): number {
   const end = upTo >= chunk.nextOffset ? chunk.length : batchStart(chunk, upTo);
   if (end - from <= maxBytes) return Math.max(from, end);
-  // The last batch that begins at or before the limit ends after the limit, unless it begins exactly there.
+  // Leaves out the last batch that begins at or before the limit, because that batch ends after the limit.
   const last = findBatch(chunk, START, from + maxBytes + 1) - 1;
   return Math.max(from, chunk.batches[last * 2]!);
 }

@@ -12,13 +12,17 @@ const MAX_CANDIDATES = 1000;
 export interface BatchSearch {
   /** Where the damaged batch begins. */
   readonly damagedAt: number;
-  /** The start of the search. It is before the damage when the previous batch's length is unverified. */
+  /**
+   * The position where the search starts. It is before the damage if the length of the previous batch is not verified.
+   */
   readonly from: number;
   /** The size of the file. */
   readonly to: number;
   /** Whether a batch may have these offsets. */
   readonly fits: (batch: BatchView) => boolean;
-  /** Takes only the batch that continues the offsets of the damaged one: a torn write may contain any bytes. */
+  /**
+   * Accepts only a batch that continues the offsets of the damaged batch, because a torn write may contain any bytes.
+   */
   readonly mustContinue: boolean;
   /** Whether the batch at a position has a valid checksum. */
   readonly isSound: (position: number) => Steps<boolean>;
@@ -30,8 +34,8 @@ export function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch
   const damaged = yield* headerAt(file, damagedAt);
   if (damaged === null && search.mustContinue) return null;
   const continues = (batch: BatchView) => batch.baseOffset === damaged?.nextOffset;
-  // The damaged batch's length is usually right; using it avoids mistaking batches inside its records for batches of
-  // the log.
+  // Tries the damaged batch's length first, because it is usually right. A byte-by-byte search could mistake a batch
+  // embedded in a record for a batch of the log.
   if (damaged !== null && checkFrame(damaged.bytes, 0, to - damagedAt) === null) {
     const position = damagedAt + damaged.sizeBytes;
     const next = yield* headerAt(file, position);

@@ -20,7 +20,7 @@ const COPY_BYTES = 1024 * 1024;
 export class CutRecords {
   readonly #context: LogContext;
   readonly #directory: string;
-  /** The files that were made, or why there is none. */
+  /** The files that were created, and the reason if creating one failed. */
   readonly #made: string[] = [];
   #failure: string | null = null;
 
@@ -29,7 +29,7 @@ export class CutRecords {
     this.#directory = directory;
   }
 
-  /** The location of all bytes that were cut off, for the log line; empty when there are none. */
+  /** Text for the log line that says where the removed bytes are kept; empty if no bytes were removed. */
   get place(): string {
     const kept = this.#made.length === 0 ? "" : `; kept in ${this.#made.join(", ")}`;
     return this.#failure === null ? kept : `${kept}; not kept: ${this.#failure}`;
@@ -79,7 +79,7 @@ export class CutRecords {
     });
   }
 
-  /** Removes the oldest files where there are too many, or too large ones. */
+  /** Removes the oldest files if there are too many or they are too large. */
   prune(): void {
     const { disk } = this.#context;
     this.#tryTo(() => {

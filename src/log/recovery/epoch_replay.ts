@@ -42,8 +42,8 @@ export class EpochLearner {
 }
 
 /**
- * Completes `epochs` for the offsets from `logStartOffset` to their first known offset, or to `logEndOffset`: the file
- * may be missing, or belong to a log start offset that was lost in a crash. Throws DiskError.
+ * Adds the missing epochs from `logStartOffset` up to the first offset that `epochs` knows, or up to `logEndOffset`.
+ * The epoch file may be missing, or may have been written for a log start offset that a crash lost. Throws DiskError.
  */
 export function* completeEpochs(
   epochs: LeaderEpochCache,

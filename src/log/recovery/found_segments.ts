@@ -39,7 +39,7 @@ export class FoundSegments {
   /** The paths of deleted segments. These files record the deletion until the inventory does. */
   readonly #deleted: string[] = [];
 
-  /** Removes what a crash has left half done. Throws DiskError. */
+  /** Removes the leftovers of operations that a crash interrupted. Throws DiskError. */
   constructor(context: LogContext, directory: string, names: readonly string[]) {
     this.#context = context;
     this.#directory = directory;
@@ -63,7 +63,7 @@ export class FoundSegments {
     }
   }
 
-  /** The content of a file beside the segments; null when it is missing, or damaged, which is reported. */
+  /** Reads a file beside the segments. Returns null if the file is missing or damaged; damage is reported. */
   readSmallFile<T>(name: string, decode: (bytes: Uint8Array) => T): T | null {
     const bytes = readIfPresent(this.#context.disk, join(this.#directory, name));
     if (bytes === null) return null;
@@ -148,8 +148,8 @@ export class FoundSegments {
     segment.sealed = true;
     segment.firstTimestamp = UNREAD;
     segment.maxTimestamp = NaN;
-    // Somebody has removed the indexes to have them rebuilt, as Kafka would: this index may have been removed with
-    // them.
+    // Somebody removed the indexes to have them rebuilt, as one does with Kafka. The aborted-transaction index may have
+    // been removed too.
     if (!names.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX)) segment.abortedTxns = null;
     if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);
     return segment;

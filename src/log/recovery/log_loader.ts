@@ -34,7 +34,7 @@ export interface OpenLogOptions {
   readonly config: LogConfig;
   /** True when the log was closed by {@link PartitionLog.close}: nothing is verified then. */
   readonly cleanShutdown: boolean;
-  /** True when only the process has ended since the log was written, and not the operating system. */
+  /** True if the operating system has kept running since the log was written, and only the process has ended. */
   readonly isAllWritten?: boolean;
   /** From `recovery-point-offset-checkpoint`; 0 when it has no entry. */
   readonly recoveryPoint: number;
@@ -46,7 +46,10 @@ export interface OpenLogOptions {
   readonly highWatermark: number;
   /** From `cleaner-offset-checkpoint`; 0 when it has no entry. */
   readonly firstDirtyOffset?: number;
-  /** Called when a log has lost more than a killed process can lose: it may lack acknowledged records. */
+  /**
+   * Called when a log has lost more data than a kill of the process can explain. The log may then lack acknowledged
+   * records.
+   */
   readonly onLoss?: () => void;
   /** See {@link PartitionLog.isRepairable}; false by default. */
   readonly isRepairable?: boolean;
@@ -69,7 +72,7 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
   try {
     return yield* openFound(context, found, options);
   } catch (error) {
-    // Other logs can continue without this one and its open files.
+    // Closes the files of this log, because the other logs can continue without it.
     for (const segment of found.list) segment.close();
     throw error;
   }
@@ -99,7 +102,8 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
     log.readsPastGaps = true;
   }
   if (log.isShort) log.integrity.formerEpochs = savedEpochs;
-  // A log without an inventory gets one in the background, because thousands may be opened for the first time.
+  // If the log has no inventory yet, it is saved later in the background, because thousands of logs may be opened for
+  // the first time.
   if (holdings !== null || log.isShort || log.integrity.needsRepair) yield log.saveInventory();
   found.removeDeleted();
   return log;
@@ -147,18 +151,19 @@ function* assemble(
     list = [createSegment(context, directory, logEndOffset)];
   }
   const logStartOffset = Math.max(options.logStartOffset, list[0]!.baseOffset);
-  // Old segments are removed in several steps, and a crash may have interrupted that.
+  // Finishes the removal of old segments. It takes several steps, and a crash may have interrupted it.
   const first = list.findLastIndex(({ baseOffset }) => baseOffset <= logStartOffset);
   for (const segment of list.slice(0, first)) segment.removeFiles();
   list = list.slice(first);
   epochs.truncateFromStart(logStartOffset);
   epochs.truncateFromEnd(logEndOffset);
-  // After a clean stop the file is complete, although it may begin later than the log: older formats have no epochs.
+  // After a clean stop the epoch file is complete. It may still begin later than the log, because older record formats
+  // have no epochs.
   if (known === null || !opened.intact) yield* completeEpochs(epochs, list, { logStartOffset, logEndOffset });
   const recoveryPoint = opened.isDurable
     ? logEndOffset
     : Math.min(Math.max(options.recoveryPoint, list.at(-1)!.baseOffset), logEndOffset);
-  // The next recovery reads epochs only from the batches after the recovery point.
+  // Saves the epochs now, because the next recovery reads epochs only from the batches after the recovery point.
   if ((opened.isDurable || recoveryPoint > options.recoveryPoint) && epochs.isUnsaved()) {
     epochs.noteSaved();
     yield context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
@@ -208,8 +213,8 @@ interface ProducerSources {
 }
 
 /**
- * The producers of a log; `isSaved` when a snapshot has all of their state. Saves the indexes of segments that had lost
- * their aborted-transaction index. Throws DiskError.
+ * Restores the producer state of a log. `isSaved` is true if a snapshot already has all of that state. Also saves the
+ * indexes of segments that had lost their aborted-transaction index. Throws DiskError.
  */
 function* openProducers(
   context: LogContext,
@@ -235,7 +240,8 @@ function* openProducers(
     yield* rebuildIndexes(segment, indexIntervalBytes, segments[segments.indexOf(segment) + 1]?.baseOffset);
     yield isSaved(segment);
   }
-  // No later recovery reads these segments. Without the files, consumers would get aborted records.
+  // The rebuilt files must be durable, because no later recovery reads these segments. Without the files, consumers
+  // would get aborted records.
   if (rebuilt.length > 0) yield context.disk.syncDirectory(directory);
   return { producers, isSaved: begunAt === logEndOffset };
 }
@@ -296,7 +302,7 @@ interface OpenedSegments {
   readonly isDurable: boolean;
   /** The segments in which a recovery has found damage and kept it. */
   readonly suspects: readonly SuspectSegment[];
-  /** Whether a whole batch was cut off the end although no crash explains its wrong checksum. */
+  /** True if a complete batch with a wrong checksum was cut off the end, and no crash explains the checksum. */
   readonly isEndDamaged: boolean;
 }
 
@@ -320,7 +326,7 @@ function* openSegments(
       "after a clean shutdown";
     context.report({ kind: "rebuilt", log: baseName(directory), message });
   }
-  // After a clean stop, unexpected damage is searched for in the segment that shows it.
+  // After a clean stop, damage is unexpected, so recovery scans the segment that shows the damage.
   const from = cleanShutdown ? Math.min(recoveryPoint, active?.baseOffset ?? 0) : recoveryPoint;
   const isAllWritten = !cleanShutdown && options.isAllWritten === true;
   const damageBelow = options.isRepairable !== true

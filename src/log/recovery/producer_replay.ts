@@ -63,10 +63,10 @@ function loadNewestSnapshot(
 }
 
 /**
- * Brings `producers` to the offset `to`. Returns the offset of the snapshot that it began with. Batches below the log
- * start offset count, too, as long as they are in a segment: the next batch of a producer must follow its last one,
- * wherever that is. A snapshot that is older than the first segment is not used, because the batches between them are
- * gone. Segments whose aborted transactions are not known get their index. Throws DiskError.
+ * Rebuilds `producers` up to the offset `to`. Returns the offset of the snapshot that it started from. Batches below
+ * the log start offset are replayed too, if they are still in a segment, because a producer's next batch must follow
+ * its last batch even there. A snapshot that is older than the first segment is not used, because the batches in
+ * between are gone. Also builds missing aborted-transaction indexes. Throws DiskError.
  */
 export function* rebuildProducers(
   context: LogContext,
@@ -110,7 +110,8 @@ function* replayProducers(
       onBatch: (batch, _position, wholeBatch) => {
         if (batch.baseOffset >= to) return false;
         if (batch.lastOffset >= from && batch.producerId >= 0) {
-          // A wrong producer id opens a transaction that never ends, and then no consumer reads this batch.
+          // Verifies the checksum of transactional batches. A corrupt producer id would open a transaction that never
+          // ends, and then no consumer would read this batch.
           if (batch.isTransactional && wholeBatch && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
             onDamage(`crc mismatch in a transaction at offset ${batch.baseOffset}`, segment.baseOffset);
           }

@@ -33,7 +33,7 @@ const SECTOR_BYTES = 512;
 const OFFSET_BYTES = 8;
 /** The size of one rewrite. */
 const REWRITE_BYTES = 1024 * 1024;
-/** The limit of unsynced bytes during a rewrite: a whole unsynced segment would delay all other writes too. */
+/** The limit of unsynced bytes during a rewrite. Syncing a whole segment at once would also delay all other writes. */
 const UNSYNCED_BYTES = 16 * REWRITE_BYTES;
 
 export interface RecoveryOptions {
@@ -64,7 +64,9 @@ export interface RecoveredSegments {
   readonly segmentsRemoved: number;
   /** Whether everything is durable, including the last segment. */
   readonly isDurable: boolean;
-  /** Only an incomplete last batch was truncated, as left by a process that is killed during a write. */
+  /**
+   * True if only an incomplete last batch was truncated. A process that is killed during a write leaves such a batch.
+   */
   readonly isTorn: boolean;
   /** Segments that were kept with damaged bytes, or with a batch whose offset or leader epoch does not fit. */
   readonly suspects: readonly SuspectSegment[];
@@ -162,8 +164,8 @@ export function* recoverSegments(
 }
 
 /**
- * Removes segments that do not continue the log any more, the last one first, so that a crash leaves no gap between
- * them. Returns how many bytes they had.
+ * Removes the segments that no longer continue the log. Starts with the last segment, so that a crash leaves no gap.
+ * Returns their total size in bytes.
  */
 function* removeFollowing(
   segments: readonly Segment[],
@@ -182,10 +184,10 @@ function* removeFollowing(
 }
 
 /**
- * The offsets lost between a segment and the next in a power cut: a segment may lose its end without a trace when the
- * next one had already started. Compaction leaves gaps too, but not after a segment without internal gaps. An index
- * file is written only when everything before it is durable, so an index file after the gap shows that the gap has
- * another cause.
+ * Finds the offsets that a power cut lost between a segment and the next. If the next segment had already started, a
+ * segment can lose its end without a trace. Compaction also leaves gaps, but never after a segment that has no internal
+ * gaps. An index file after the gap shows that the gap has another cause, because an index file is written only when
+ * everything before it is durable.
  */
 function lostBetween(
   found: RecoveredSegment,
@@ -193,7 +195,7 @@ function lostBetween(
   { context, isAllWritten }: RecoveryOptions,
 ): string | null {
   const lostCount = (following[0]?.baseOffset ?? 0) - found.nextOffset;
-  // A segment cannot hold more offsets than that, so such a gap is not a loss.
+  // A gap above MAX_RELATIVE_OFFSET is not a loss, because no segment can hold that many offsets.
   if (isAllWritten || !found.isDense || lostCount <= 0 || lostCount > MAX_RELATIVE_OFFSET) return null;
   if (following.some((segment) => context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX)))) return null;
   return `offsets ${found.nextOffset} to ${found.nextOffset + lostCount - 1} are missing`;
@@ -201,14 +203,14 @@ function lostBetween(
 
 type SegmentRecovery = RecoveryOptions & { readonly endOffset: number };
 
-/** If all written data is present, the headers are enough, unless one of them looks wrong. */
+/** If no written data was lost, only the headers are read, unless a header looks wrong. */
 function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
   if (options.isAllWritten) {
     const { epochs } = options;
     const known = epochs.entries.slice();
     const found = yield* scanAndIndex(segment, { ...options, checkCrc: false });
     if (options.damageBelow === 0) return found;
-    // The log end offset depends on the header of the last batch.
+    // Verifies the checksum of the last batch, because the log end offset depends on its header.
     const last = yield* scanBatches(segment, { from: found.lastAt, checkCrc: true, onBatch() {} });
     if (found.fault === null && found.oddity === null && found.isDense && last.fault === null) return found;
     epochs.clear();
@@ -219,7 +221,7 @@ function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<Reco
 
 /**
  * Verifies the batches of one segment, which ends before `endOffset`, and builds its indexes and the epochs from them.
- * No checksum covers offsets and epochs, so a batch with a valid checksum stays, whatever their values.
+ * The checksum does not cover offsets and epochs. A batch with a valid checksum is kept even if these are wrong.
  */
 function* scanAndIndex(
   segment: Segment,
@@ -285,15 +287,16 @@ function* scanAndIndex(
   });
   epochs.finish();
   noteGap(fault === null ? endOffset : Infinity);
-  // The producer state knows where the transactions began that these markers end.
+  // If the segment has markers, its aborted-transaction index is built later. Only the producer state knows where those
+  // transactions began.
   segment.abortedTxns = hasMarkers ? null : new TxnIndex();
   return { nextOffset, end, unflushedFrom, isDense, fault, oddity, lastAt };
 }
 
 /**
- * Whether a power cut lost the first bytes of a batch, which lay in the sector before the rest: its offset, and only
- * zero bytes of its length. Lost bytes read as 0 where the file was extended, and no checksum covers them. `expected`
- * is the batch's original offset.
+ * Whether a power cut lost the first bytes of a batch because they were in an earlier sector than the rest. These bytes
+ * are the offset and, at most, leading zero bytes of the length. No checksum covers them, and lost bytes read as 0
+ * where the file was extended. `expected` is the batch's original offset.
  */
 function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
   const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
@@ -302,8 +305,8 @@ function hasTornOffset({ baseOffset }: BatchView, position: number, expected: nu
 }
 
 /**
- * Truncates a segment to its valid batches and makes it durable, so that the recovery point may pass it. A segment
- * that continues is left to the next flush.
+ * Truncates a segment to its valid batches and makes it durable, so that the recovery point may move past it. A segment
+ * that stays active is synced by the next flush instead.
  */
 function* finishSegment(
   segment: Segment,
@@ -329,8 +332,9 @@ function* finishSegment(
 }
 
 /**
- * Rewrites bytes in place. An operating system that failed to sync them for an earlier process may have kept them in
- * memory as if they were on disk. The next sync would then skip them, and a power cut would lose them.
+ * Rewrites bytes in place, so that the next sync includes them. After a failed sync in an earlier process, the
+ * operating system may treat the cached bytes as already on disk. The next sync would then skip them, and a power cut
+ * would lose them.
  */
 function* rewrite(
   file: DiskFile,

@@ -36,8 +36,8 @@ export interface ScanOptions {
   /** For batches above 64 KiB, reads only the header, and `wholeBatch` is false. Cannot be combined with `checkCrc`. */
   readonly headersOnly?: boolean;
   /**
-   * Called for every sound batch with its position in the file; false ends the scan. The view is valid during the
-   * call, and of a batch larger than 1 MiB it holds the header only (`wholeBatch` false).
+   * Called for every valid batch with its position in the file; returning false ends the scan. The view is valid only
+   * during the call. For a batch larger than 1 MiB, the view holds only the header (`wholeBatch` is false).
    */
   readonly onBatch: (batch: BatchView, position: number, wholeBatch: boolean) => boolean | void;
   /** The expected offsets. Batches that are misplaced among them are skipped; by default none is skipped. */
@@ -63,7 +63,7 @@ export type ScanFault = BatchFault | "torn offset";
 export interface ScanResult {
   /** The end of the last valid batch that was accepted. */
   readonly end: number;
-  /** Why the batch there is not sound; null when the scan reached `to` or `onBatch` ended it. */
+  /** The fault of the batch at which the scan stopped; null if the scan reached `to` or `onBatch` ended it. */
   readonly fault: ScanFault | null;
 }
 
@@ -172,7 +172,7 @@ class Scan {
     return this.#nextOffset !== null && firstOffsetOf(this.#view, this.#nextOffset) > this.#nextOffset;
   }
 
-  /** Whether the current batch is out of place, `followingOffset` being where the next one begins. */
+  /** Whether the current batch is misplaced. `followingOffset` is the base offset of the next batch. */
   #stepsOver(followingOffset: number | null): boolean {
     const { order } = this.#options;
     if (order === undefined) return false;
@@ -182,7 +182,7 @@ class Scan {
     return false;
   }
 
-  /** Where the batch at `position` begins, null when none is there. The window stays where it is. */
+  /** The base offset of the batch at `position`; null if there is no batch. Does not move the window. */
   *#offsetAt(position: number): Steps<number | null> {
     const remaining = this.#options.to - position;
     const length = headerBytes(remaining);
@@ -238,7 +238,7 @@ class Scan {
   }
 }
 
-/** The `onFault` of a scan that wants all sound batches, and leaves the damage to a repair. */
+/** An `onFault` callback that continues the scan with the next valid batch and leaves the damage to a repair. */
 export function skipDamage(): boolean {
   return true;
 }
@@ -251,11 +251,11 @@ export function scanSegment(file: Pick<DiskFile, "read">, options: ScanOptions):
 export interface SegmentScanOptions extends Omit<ScanOptions, "from" | "to" | "order"> {
   /** The start of a batch from an index entry; the start of the segment by default. */
   readonly from?: number;
-  /** Where the next segment begins, or the log ends; no batch reaches it. */
+  /** The base offset of the next segment, or the log end offset. All batches end below it. */
   readonly endOffset?: number | undefined;
 }
 
-/** Scans the batches of a segment that are in their place. Throws DiskError when it cannot be read. */
+/** Scans the batches of a segment, skipping misplaced ones. Throws DiskError if the segment cannot be read. */
 export function* scanBatches(segment: Segment, options: SegmentScanOptions): Steps<ScanResult> {
   const { baseOffset, sizeBytes: to } = segment;
   const { from = 0, endOffset = Infinity } = options;

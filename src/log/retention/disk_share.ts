@@ -27,8 +27,8 @@ export interface SharedLog {
 }
 
 /**
- * The most bytes that each of the logs on one disk may take, in their order: by the share of the whole node and by
- * that of its topic. Infinity where nothing limits it.
+ * Returns the size limit in bytes of each log on one disk, in the order of `logs`. Both the node's share and the
+ * topic's share apply. A log without a limit gets Infinity.
  */
 export function diskShares(
   logs: readonly SharedLog[],

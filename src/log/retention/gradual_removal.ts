@@ -10,7 +10,8 @@ import { join } from "../files/paths.ts";
 
 /**
  * Files are truncated at multiples of this size, the largest page size in Linux's cache. A truncation inside a page
- * fills the rest of it with zeros, and a socket that was given this page by sendfile would then deliver the zeros.
+ * fills the rest of the page with zeros. If sendfile had already passed that page to a socket, the socket would send
+ * the zeros.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
 /** The pause after each piece, in which other work has the disk and the event loop. */

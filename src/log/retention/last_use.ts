@@ -47,7 +47,7 @@ export class DoubtfulTimeFiles {
     this.#written = doubtful;
   }
 
-  /** Writes the files when something has changed. A disk failure is detected by the logs on that disk. */
+  /** Writes the files when something has changed. Disk failures are left for the logs on that disk to detect. */
   async update({ doubtful }: RetentionClock): Promise<void> {
     const isKnown = doubtful.length === this.#written.length &&
       doubtful.every(({ byMs, leftMs }, index) => {

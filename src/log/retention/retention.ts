@@ -19,7 +19,7 @@ import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import type { RetentionClock } from "./retention_clock.ts";
 
 export interface RetentionOptions {
-  /** The most bytes the log may take beyond what its configuration says: its share of the disk. */
+  /** An additional size limit for the log, in bytes, besides its configuration: its share of the disk. */
   readonly maxBytes?: number;
 }
 
@@ -32,7 +32,7 @@ export async function enforceRetention(
   clock: Pick<RetentionClock, "limitMs">,
   options: RetentionOptions = {},
 ): Promise<number> {
-  // A truncation needs the segments that are left.
+  // Skips a log that is being truncated, because the truncation needs the remaining segments.
   if (log.isBusy) return 0;
   const before = log.sizeBytes;
   try {
@@ -72,8 +72,8 @@ async function removeOld(
 }
 
 /**
- * Rolls the active segment when the disk need not keep it any more: only closed segments are copied to a store, and a
- * segment may be removed only after that.
+ * Rolls the active segment when its records need not stay on the local disk any more. A segment may be removed only
+ * after it is copied to the store, and only closed segments are copied.
  */
 async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
   const { active, config: { retentionMs, retentionBytes } } = log;
@@ -92,8 +92,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // The age of missing records is unknown, and a backup may bring them back, so they are removed only with later
-    // records that have expired.
+    // Missing records are removed only together with later records that have expired. Their own age is unknown, and a
+    // backup may restore them.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
@@ -104,8 +104,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
 }
 
 /**
- * The offset after the oldest segments that together take no more than `surplusBytes`: as in Kafka, at least
- * `retention.bytes` are kept.
+ * Finds the oldest segments whose total size is at most `surplusBytes`, and returns the offset after them. As in Kafka,
+ * this keeps at least `retention.bytes`.
  */
 function endOfSurplus(log: PartitionLog, surplusBytes: number): number {
   let end = 0;
@@ -141,7 +141,10 @@ export async function newestMs(log: PartitionLog, segment: Segment): Promise<num
   return timestampMs >= 0 ? Number(timestampMs) : log.context.disk.modifiedMs(segment.path(LOG_SUFFIX));
 }
 
-/** Compares a time index with the last batches of its segment, because a corrupt index would make them expire. */
+/**
+ * Checks a time index against the last batches of its segment, because a corrupt index could make them expire too
+ * early.
+ */
 async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Long> {
   const { segments, config, context } = log;
   const { offsets } = await segments.ensureIndexes(segment, config.indexIntervalBytes);

@@ -1,7 +1,7 @@
 /**
- * The clock for the removal of old records. A wall clock that is set ahead by mistake, as on a machine without a
- * battery, would make all records old. So a jump ahead counts for earlier records only after a day, in which the
- * clock can be corrected. A jump back counts at once, because it only keeps records longer.
+ * The clock that retention uses. If the wall clock is set ahead by mistake, as on a machine without a battery, all
+ * records would look old. So a forward jump applies to records from before the jump only after a day, which leaves time
+ * to correct the clock. A backward jump applies at once, because it only keeps records longer.
  */
 
 import type { Clock } from "../../platform/platform.ts";
@@ -21,7 +21,7 @@ export interface DoubtfulTime {
 }
 
 export interface LastUse {
-  /** When the node was last in use, by its clock then; null when it never was. */
+  /** The time of the node's last use, according to its clock at that time; null if it was never used. */
   readonly atMs: number | null;
   readonly doubtful: readonly DoubtfulTime[];
 }
@@ -53,7 +53,7 @@ export class RetentionClock {
     this.#jumps = doubtful.map(({ leftMs, ...jump }) => ({ ...jump, untilMs: monotonicMs + leftMs }));
   }
 
-  /** Records from before this time, in Unix milliseconds, are too old when they are kept for `retentionMs`. */
+  /** The expiry cutoff for `retentionMs`, in Unix milliseconds. Records from before this time have expired. */
   limitMs(retentionMs: number): number {
     let limitMs = this.look() - retentionMs;
     for (const { fromMs, byMs } of this.#jumps) if (limitMs >= fromMs) limitMs += byMs;

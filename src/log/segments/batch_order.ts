@@ -17,8 +17,8 @@ export interface OffsetGap {
 }
 
 /**
- * The first offset of a batch that follows the offset `from`. A compressed message of magic 0 or 1 names only the
- * last offset of its messages, so it is assumed to leave no gap.
+ * The first offset of a batch that follows the offset `from`. A compressed message of magic 0 or 1 stores only the last
+ * offset of its inner messages, so it is assumed to start without a gap.
  */
 export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: number): number {
   return isWrapper ? Math.min(baseOffset, from) : baseOffset;
@@ -36,7 +36,8 @@ export function isMisplaced(
   const { baseOffset, lastOffset, lastOffsetDelta } = batch;
   if (baseOffset < from || lastOffsetDelta < 0 || lastOffset >= to) return true;
   if (firstOffsetOf(batch, from) === from) return false;
-  // The next batch begins in the gap and leaves room for this one: only the offset of this one can be wrong.
+  // The next batch begins inside the gap and leaves room for the current batch. So it is the current batch that has the
+  // wrong offset.
   return followingOffset !== null && followingOffset <= lastOffset &&
     lastOffsetDelta < followingOffset - from;
 }
@@ -62,7 +63,9 @@ export class MisplacedBatches {
     return this.#lastOffset + 1;
   }
 
-  /** Whether one of these batches has, or should have, offsets that are missing in `gap`. Clears the batches. */
+  /**
+   * Whether one of these batches holds, or should hold, offsets that are missing in `gap`. Also forgets the batches.
+   */
   mayFill({ from, to }: OffsetGap): boolean {
     const hasRoom = this.#smallestDelta < to - from;
     const hasSome = from < to && this.#baseOffset < to && this.#lastOffset >= from;

@@ -15,7 +15,10 @@ import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
 /** How many segments are removed before other work runs. */
 export const REMOVED_AT_ONCE = 32;
 
-/** The view of segments for all parts except the log itself: they can be read, and their indexes loaded. */
+/**
+ * The interface of the segments for all code except the log itself. It allows reading segments and loading their
+ * indexes.
+ */
 export type SegmentList = Omit<
   LogSegments,
   "onWritten" | "begin" | "cutActive" | "remove" | "replace" | "removeBefore" | "close" | "beforeRemoval"
@@ -33,15 +36,16 @@ export class LogSegments {
   /** Segments whose files are still to be removed. */
   readonly #removed = new Set<Segment>();
   /**
-   * The last removed segment for each base offset: the files with these names belong to it, not to earlier segments.
+   * The most recently removed segment for each base offset. The files with that offset in their name belong to this
+   * segment, not to one removed earlier.
    */
   readonly #lastRemoved = new Map<number, Segment>();
   /**
-   * The last snapshot of the removed segments stays until more segments are removed: newer snapshots may not be written
-   * yet.
+   * The last snapshot of the removed segments is kept until the next removal, because newer snapshots may not be
+   * written yet.
    */
   #lastSnapshot: number[] = [];
-  /** The removal of files, one after the other, however many are due at once. */
+  /** Serializes the removal of files, no matter how many are due at once. */
   #removal: Promise<void> = Promise.resolve();
 
   constructor(context: LogContext, directory: string, segments: readonly Segment[]) {
@@ -138,7 +142,7 @@ export class LogSegments {
       segment.indexesBuilt = !segment.sealed || segment.deleted || await isSaved(segment);
       return indexes;
     } catch (error) {
-      // They may lack the newest records.
+      // Drops the indexes, because they may lack the newest records.
       segment.indexes = null;
       segment.maxTimestamp = NaN;
       throw error;
@@ -207,7 +211,8 @@ export class LogSegments {
   async #isRemovalDurable(segments: readonly Segment[]): Promise<boolean> {
     try {
       await this.beforeRemoval();
-      // After a power cut a partly deleted file must not have its old name, or recovery would truncate the log there.
+      // Makes the renames durable first. If a partly deleted file had its old name after a power cut, recovery would
+      // truncate the log there.
       if (segments.some(({ sizeBytes }) => sizeBytes > PIECE_BYTES)) {
         await this.#context.disk.syncDirectory(this.directory);
       }
@@ -276,8 +281,8 @@ export class LogSegments {
 }
 
 /**
- * Writes indexes that were built. False when the disk has no room: they are then only in memory, and are rebuilt after
- * eviction. Throws DiskError.
+ * Saves newly built indexes. Returns false if the disk is full; the indexes then stay in memory only, and are rebuilt
+ * after eviction. Throws DiskError.
  */
 export async function isSaved(segment: Segment): Promise<boolean> {
   try {

@@ -38,7 +38,10 @@ export class OffsetIndex {
     return this.#entries.byteLength;
   }
 
-  /** Adds the batch at `position` whose last offset is `lastOffset`; both are beyond those of the last entry. */
+  /**
+   * Adds an entry for the batch at `position` whose last offset is `lastOffset`. Both values must be greater than in
+   * the last entry.
+   */
   append(lastOffset: number, position: number): void {
     const relative = lastOffset - this.baseOffset;
     const at = this.#count * 2;

@@ -1,6 +1,6 @@
 /**
- * A segment: a `.log` file of batches from a base offset on, with an offset and a time index. Only the last segment
- * of a log, the active one, is written; its indexes are in memory and go to their files when it is sealed.
+ * A segment: a `.log` file of batches that starts at a base offset, with an offset index and a time index. Only the
+ * last (active) segment of a log is written. Its indexes stay in memory and are saved to their files when it is sealed.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -25,13 +25,13 @@ import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from "./time_index.ts";
 import { TxnIndex } from "./txn_index.ts";
 
 /**
- * The order in which the files are renamed. The log itself is last: a crash meanwhile leaves it with its old name, and
- * indexes can be rebuilt.
+ * The order in which the files are renamed. The `.log` file is last, so that it keeps its old name if a crash
+ * interrupts the renames. The indexes can be rebuilt.
  */
 const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
 /**
- * The rename order for a segment that nothing replaces. Its batches alone do not show which transactions were aborted,
- * so that index is renamed after the log.
+ * The rename order for a segment that is removed without a replacement. The aborted-transaction index is renamed after
+ * the `.log` file, because it cannot be rebuilt from the segment's batches alone.
  */
 export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX, TXN_INDEX_SUFFIX];
 
@@ -67,9 +67,12 @@ export class Segment implements Poolable {
   readonly baseOffset: number;
   /** The length of the valid bytes in the `.log` file. */
   sizeBytes: number;
-  /** When it was created, as far as that is known, on the monotonic clock. */
+  /** The approximate creation time of the segment, on the monotonic clock. */
   createdMs: number;
-  /** The largest timestamp of the first batch, from which the age counts; -1 for none, -2 while not read. */
+  /**
+   * The largest timestamp of the first batch; the segment's age counts from it. -1 if there is none, -2 if it has not
+   * been read yet.
+   */
   firstTimestamp: Long = NO_TIMESTAMP;
   /** The largest timestamp, -1 when there is none; NaN while it has not been read from the index. */
   maxTimestamp: Long = NO_TIMESTAMP;
@@ -80,8 +83,8 @@ export class Segment implements Poolable {
   /** Null while the indexes of a sealed segment are not loaded. */
   indexes: SegmentIndexes | null = null;
   /**
-   * The aborted transactions that end here, always in memory, because batches alone do not show them. Null while a
-   * log is being opened that must rebuild them.
+   * The aborted transactions that end in this segment. They always stay in memory, because they cannot be derived from
+   * the batches alone. Null if they must still be rebuilt while the log is opened.
    */
   abortedTxns: TxnIndex | null = new TxnIndex();
   /** True once nothing is appended any more. */
@@ -90,7 +93,7 @@ export class Segment implements Poolable {
   indexesBuilt = false;
   used = false;
   pins = 0;
-  /** While positive, the indexes are not saved yet and stay in memory. The file may be closed. */
+  /** While this count is positive, the indexes are unsaved and must stay in memory. The file may still be closed. */
   indexPins = 0;
   /** The start of the bytes that this process has written. Earlier bytes may have changed on the disk. */
   writtenFrom: number;
@@ -107,8 +110,8 @@ export class Segment implements Poolable {
   #checkedFrom = 0;
   #checkedTo = 0;
   /**
-   * When this process last wrote the file or began to verify it, and when it last checked the file's time; in Unix
-   * milliseconds.
+   * Two times in Unix milliseconds: when this process last wrote the file or began to verify it, and when it last
+   * checked the file's modification time.
    */
   #trustedSinceMs = 0;
   #reviewedMs = 0;
@@ -124,7 +127,7 @@ export class Segment implements Poolable {
       readonly baseOffset: number;
       readonly sizeBytes: number;
       readonly createdMs: number;
-      /** The suffix of its files; none for a segment of the log. */
+      /** The suffix of the segment's files; none if the segment is part of the log. */
       readonly suffix?: string;
     },
   ) {
@@ -156,7 +159,7 @@ export class Segment implements Poolable {
     }
   }
 
-  /** Whether a range need not be checked again: this process has written it, or has read all of it, lately. */
+  /** Whether a range can skip verification, because this process has recently written it or read all of it. */
   isSound(from: number, to: number): boolean {
     this.#reviewTrust();
     if (from >= this.writtenFrom) return true;
@@ -176,10 +179,10 @@ export class Segment implements Poolable {
   #isModified(nowMs: number): boolean {
     try {
       const modifiedMs = this.#disk.modifiedMs(this.path(LOG_SUFFIX)) - CLOCK_SLACK_MS;
-      // A time in the future comes from a file server's clock, and means nothing.
+      // Ignores a modification time in the future. Such a time comes from a file server's clock.
       return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
     } catch (error) {
-      // The read that verifies the bytes reports a failing disk.
+      // If the disk is failing, the read that verifies the bytes will report it.
       if (!(error instanceof DiskError)) throw error;
       return true;
     }
@@ -190,7 +193,9 @@ export class Segment implements Poolable {
     return offsetPath(this.#directory, this.baseOffset, fileSuffix) + this.#suffix;
   }
 
-  /** The `.log` file, opened when it is not. Throws DiskError, {@link SegmentRemovedError} among them. */
+  /**
+   * Returns the `.log` file, and opens it if necessary. Throws DiskError, which may be a {@link SegmentRemovedError}.
+   */
   file(): DiskFile {
     this.used = true;
     if (this.#file !== null) return this.#file;
@@ -203,7 +208,7 @@ export class Segment implements Poolable {
     return this.#file;
   }
 
-  /** Runs `task` on the file while nothing closes it. */
+  /** Runs `task` on the file, and keeps the file open until the task ends. */
   async withFile<T>(task: (file: DiskFile) => Promise<T>): Promise<T> {
     const file = this.file();
     this.pins++;
@@ -230,7 +235,7 @@ export class Segment implements Poolable {
     this.#pool.drop(this);
     this.#file?.close();
     this.#file = null;
-    // The indexes of the active segment exist only in memory.
+    // Only a sealed segment drops its indexes. The indexes of the active segment exist only in memory.
     if (this.sealed && this.pins + this.indexPins === 0) this.indexes = null;
   }
 
@@ -261,7 +266,7 @@ export class Segment implements Poolable {
     this.#bytesSinceIndexEntry += batch.sizeBytes;
   }
 
-  /** Notes that the segment holds a batch. A batch that compaction left without records has no timestamp. */
+  /** Updates the largest timestamp with that of a batch. A batch that compaction has emptied has no timestamp. */
   noteTimestamp(batch: IndexedBatch): void {
     if (batch.maxTimestamp <= this.maxTimestamp || batch.recordsCount === 0) return;
     this.maxTimestamp = batch.maxTimestamp;
@@ -269,8 +274,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Drops the index entries of batches that no longer exist. Returns the position of the last remaining entry, up to
-   * which the largest timestamp is known.
+   * Drops the index entries of batches that no longer exist. Returns the position of the last remaining entry. The
+   * largest timestamp is known only up to that position.
    */
   cutIndexesToSize(): number {
     const { offsets, times } = this.indexes!;
@@ -295,8 +300,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Loads the indexes from their files; false when they are missing or cannot be those of this segment, so that
-   * they must be built from the batches.
+   * Loads the indexes from their files. Returns false if they are missing or do not match this segment; they must then
+   * be rebuilt from the batches.
    */
   loadIndexes(): boolean {
     const offsetBytes = readIfPresent(this.#disk, this.path(OFFSET_INDEX_SUFFIX));
@@ -305,7 +310,8 @@ export class Segment implements Poolable {
     const offsets = OffsetIndex.decode(this.baseOffset, offsetBytes, this.sizeBytes);
     const times = TimeIndex.decode(this.baseOffset, timeBytes);
     if (offsets === null || times === null) return false;
-    // If no record has a timestamp, an empty file is correct; the rebuilt indexes will show that.
+    // An empty time index is correct only if no record has a timestamp. Rebuilding the indexes shows whether that is
+    // the case.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
     this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });
@@ -351,8 +357,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Loads the aborted transactions from their file; null when the file is invalid. An empty file may be one of which a
-   * power cut left only the name. Throws DiskError.
+   * Loads the aborted transactions from their file, or sets them to null if the file is invalid. An empty file may have
+   * lost its content in a power cut. Throws DiskError.
    */
   loadAbortedTxns(): void {
     const bytes = readIfPresent(this.#disk, this.path(TXN_INDEX_SUFFIX));
@@ -360,7 +366,7 @@ export class Segment implements Poolable {
     else this.abortedTxns = bytes.length === 0 ? null : TxnIndex.decode(bytes);
   }
 
-  /** Writes the index files; resolves when they are durable if `sync` says so. Throws DiskError. */
+  /** Writes the index files. With `sync`, resolves only when they are durable. Throws DiskError. */
   async saveIndexes(options: { readonly sync: boolean }): Promise<void> {
     const indexes = this.indexes;
     assert(indexes !== null, "the indexes of a segment are in memory when they are saved");
@@ -368,14 +374,15 @@ export class Segment implements Poolable {
     await this.#saveIndex(TIME_INDEX_SUFFIX, indexes.times.encode(), options.sync);
     const { abortedTxns } = this;
     if (abortedTxns === null) return;
-    // The segment may have had aborted transactions before.
+    // An existing file is overwritten even with an empty index, because the segment may have had aborted transactions
+    // before.
     if (abortedTxns.count === 0 && !this.#disk.exists(this.path(TXN_INDEX_SUFFIX))) return;
     await this.#saveIndex(TXN_INDEX_SUFFIX, abortedTxns.encode(), options.sync);
   }
 
   /**
-   * Writes the index files of a segment that recovery does not check: after a power cut each file is either unchanged
-   * or complete. Throws DiskError.
+   * Writes the index files atomically, for a segment that recovery does not check. After a power cut each file is
+   * either unchanged or complete. Throws DiskError.
    */
   async replaceIndexes(): Promise<void> {
     const { offsets, times } = this.indexes!;
@@ -384,8 +391,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Like {@link replaceIndexes}, for the file of aborted transactions. Without aborted transactions there is no file:
-   * the next start would treat an empty file as damaged. Throws DiskError.
+   * Like {@link replaceIndexes}, for the file of aborted transactions. If there are no aborted transactions, no file is
+   * kept, because the next start would treat an empty file as damaged. Throws DiskError.
    */
   async replaceAbortedTxns(): Promise<void> {
     const path = this.path(TXN_INDEX_SUFFIX);

@@ -1,6 +1,7 @@
 /**
- * Limits the resources that segments hold: file descriptors, and the indexes of segments that are no longer written.
- * Both are restored on the next use, so a broker with ten thousand partitions does not need ten thousand of either.
+ * Limits the resources that segments hold: file descriptors, and the indexes of sealed segments. A segment reopens its
+ * file and reloads its indexes on the next use. So a broker with ten thousand partitions does not need ten thousand
+ * open files or loaded indexes.
  */
 
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
@@ -8,7 +9,10 @@ import { ReadBuffers } from "../read/read_buffers.ts";
 
 /** The parts of a segment that the pool uses. */
 export interface Poolable {
-  /** Set on every use, cleared when the pool passes by: the second chance of a clock cache. */
+  /**
+   * The reference bit of the clock (second-chance) eviction algorithm. Every use sets it, and the pool's sweep clears
+   * it.
+   */
   used: boolean;
   /** While positive, an operation is in progress and no file may be closed. */
   pins: number;
@@ -24,12 +28,15 @@ export interface SegmentPoolLimits {
 export class SegmentPool {
   /** For reads of the segments' files. */
   readonly readBuffers = new ReadBuffers();
-  /** How many flushes, and how many reads, may run at a time: their files cannot be closed meanwhile. */
+  /**
+   * The limit of concurrent flushes, and also of concurrent reads. They are limited because their files cannot be
+   * closed while they run.
+   */
   readonly maxAtOnce: number;
   readonly flushes: LimitedRuns;
   readonly reads: LimitedRuns;
   readonly #limits: SegmentPoolLimits;
-  /** The index bytes of each segment that holds resources, in the order of the pool's last visit. */
+  /** The segments that hold resources, with their index bytes, ordered by when the eviction sweep last visited them. */
   readonly #holders = new Map<Poolable, number>();
   #indexBytes = 0;
 
@@ -48,7 +55,7 @@ export class SegmentPool {
     return this.#indexBytes;
   }
 
-  /** Notes that `segment` holds its file open or `indexBytes` of indexes, and makes room for it. */
+  /** Records that `segment` has its file open or holds `indexBytes` of indexes. Evicts other segments if necessary. */
   hold(segment: Poolable, indexBytes: number): void {
     this.#indexBytes += indexBytes - (this.#holders.get(segment) ?? 0);
     this.#holders.set(segment, indexBytes);
@@ -71,7 +78,7 @@ export class SegmentPool {
   }
 
   #makeRoom(newcomer: Poolable): void {
-    // Each holder is checked at most twice: once to take its second chance away.
+    // Each holder is visited at most twice, because the first visit may only clear its `used` flag.
     let looks = this.#holders.size * 2;
     for (const [segment, indexBytes] of this.#holders) {
       const full = this.#holders.size > this.#limits.maxOpenFiles ||

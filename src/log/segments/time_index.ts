@@ -64,8 +64,8 @@ export class TimeIndex {
   }
 
   /**
-   * An offset up to which every record is older than `timestamp`. A search for the first record at or after `timestamp`
-   * can begin there.
+   * Returns an offset up to which all records are older than `timestamp`. A search for the first record at or after
+   * `timestamp` can begin at that offset.
    */
   offsetBefore(timestamp: Long): number {
     const older = partitionPoint(this.count, (entry) => this.timestampAt(entry) < timestamp);

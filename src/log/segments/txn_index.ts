@@ -1,7 +1,7 @@
 /**
  * The aborted transactions that end in a segment, in Kafka's `.txnindex` format (KIP-98): entries of an int16 version
- * and four int64 (AbortedTxn). Consumers that read only committed records need this list, because they get the
- * records of all transactions. Most segments have none, and then no file either.
+ * and four int64 (AbortedTxn). read_committed consumers need this list, because they also receive aborted records. Most
+ * segments have no aborted transactions, and so no such file.
  */
 
 import { assert } from "../../core/assert.ts";

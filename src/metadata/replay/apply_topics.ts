@@ -83,7 +83,7 @@ export class TopicsDelta {
 
   apply(): { readonly image: TopicsImage; readonly changes: ReadonlyMap<Uuid, TopicChange> } {
     const changes = new Map<Uuid, TopicChange>();
-    // Most records change no topic: the map stays the same object, which makes images quick to compare.
+    // Most records change no topic. Then the same map object is returned, which makes images quick to compare.
     if (this.#drafts.size === 0) return { image: this.#base, changes };
     const byName = this.#base.byName.edit();
     const byId = this.#base.byId.edit();
@@ -136,8 +136,8 @@ function partitionFromRecord(record: PartitionRecord): PartitionImage {
 }
 
 /**
- * The partition after a change: fields that are null stay. Naming a leader, even the same one, starts a new leader
- * epoch.
+ * Applies a change record to a partition. Null fields leave the old value. A record that names a leader starts a new
+ * leader epoch, even if the leader is the same.
  */
 export function changePartition(before: PartitionImage, record: PartitionChangeRecord): PartitionImage {
   const replicas = (record.replicas ?? before.replicas) as readonly NodeId[];

@@ -30,7 +30,7 @@ function changedTopics(before: MetadataImage, after: MetadataImage): ReadonlyMap
   for (const topic of after.topics.byId.values()) {
     const old = before.topics.byId.get(topic.id) ?? null;
     if (old === topic) continue;
-    // Every change of a partition raises its epoch.
+    // Comparing partition epochs is enough, because every change of a partition raises its epoch.
     const partitions = [...topic.partitions.keys()].filter((index) =>
       old?.partitions[index]?.partitionEpoch !== topic.partitions[index]!.partitionEpoch
     );
@@ -60,7 +60,7 @@ function isSame(before: Iterable<[unknown, unknown]>, after: Iterable<[unknown, 
   return before === after || isEqual(new Map(before), new Map(after));
 }
 
-/** Compares what images are made of: primitives, arrays, maps, byte arrays and plain objects. */
+/** Deep equality for the values in images: primitives, arrays, maps, byte arrays and plain objects. */
 function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;

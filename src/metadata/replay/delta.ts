@@ -150,8 +150,7 @@ export class MetadataDelta {
   }
 
   /**
-   * Throws DecodeError for a level that this program does not support, because it would misread the records written
-   * at it.
+   * Throws DecodeError for an unsupported level, because this program would misread the records written at that level.
    */
   #setFeature(name: string, level: number): void {
     const max = SUPPORTED_FEATURES.get(name)?.max ?? 0;

@@ -58,12 +58,15 @@ export class ImageLoader {
     this.#image = update.image;
   }
 
-  /** Applies a batch. Returns one update in most cases; none within a transaction, and several at its start or end. */
+  /**
+   * Applies a batch. Usually returns one update. Returns none inside a transaction, and may return several when a
+   * transaction starts or ends.
+   */
   load(batch: MetadataBatch): ImageUpdate[] {
     return finish(this.steps(batch));
   }
 
-  /** Like {@link load}, but one record per step. After a {@link reset} no further step may follow. */
+  /** Like {@link load}, but applies one record per step. Do not run further steps after a {@link reset}. */
   *steps(batch: MetadataBatch): Generator<void, ImageUpdate[]> {
     const updates: ImageUpdate[] = [];
     let image = this.#image;
@@ -99,7 +102,8 @@ export class ImageLoader {
           pending++;
       }
     }
-    // Control batches and aborted transactions raise the image's offset, too, because snapshots are named after it.
+    // The image's offset also advances for control batches and aborted transactions, because snapshots are named after
+    // that offset.
     if (this.#transaction === null) publish(batch.lastOffset);
     this.#image = image;
     return updates;

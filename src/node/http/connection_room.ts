@@ -1,6 +1,6 @@
 /**
- * Keeps HTTP connections from using up the open files that logs and Kafka clients need. When most files are in use,
- * idle connections are closed at once, and others after their next response.
+ * Keeps HTTP connections from using up the file descriptors that logs and Kafka clients need. When most descriptors are
+ * in use, idle connections are closed at once, and other connections after their next response.
  */
 
 import type { Disk } from "../../platform/disk.ts";

@@ -116,8 +116,8 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
 }
 
 /**
- * A partition is available as soon as its log is checked after an unclean stop. In a cluster, a rolling restart
- * should wait with the next broker until this one is ready. Clients of a single broker need not wait.
+ * After an unclean stop, each partition becomes available as soon as its log is checked. In a cluster, a rolling
+ * restart should not go on to the next broker until this broker is ready. Clients of a single broker need not wait.
  */
 function logs({ broker }: ShownBroker): HealthCheck {
   const unchecked = broker.metrics.directories().reduce((sum, disk) => sum + disk.uncheckedLogs, 0);

@@ -20,8 +20,8 @@ import { tokenCheck } from "../login/oauth_tokens.ts";
 const LISTENER = "HTTP";
 
 /**
- * Applies the permissions of its user to each request, where there is an authorizer, and requires a login where
- * `http.login` is set. Without a login every client is `User:ANONYMOUS`, as on a listener without authentication.
+ * Checks each request against its user's permissions if there is an authorizer, and requires a login if `http.login` is
+ * set. Without a login every client is `User:ANONYMOUS`, as on a listener without authentication.
  */
 export async function withLogin(handler: SentHandler, context: NodeContext): Promise<HttpHandler> {
   const { options: { config }, platform, logger } = context;

@@ -1,6 +1,6 @@
 /**
- * Measures the delay of the event loop, by the difference between the due time and the real time of a timer. The
- * cause is among the longest turns, as "unknown" when no component recorded it.
+ * Measures the event loop delay as the time by which a timer fires late. The cause of a delay is listed with the
+ * longest turns; it is "unknown" if no component recorded it.
  */
 
 import { Histogram } from "../../metrics/histogram.ts";

@@ -36,7 +36,7 @@ export class NodeMetrics implements MetricsSource {
   #leader = { id: -1, epoch: -1 };
   #elections = 0;
   #uncleanElections = 0;
-  /** Since when some committed metadata has not been applied; null while all of it is applied. */
+  /** The time since which committed metadata has been waiting to be applied; null if all of it is applied. */
   #behindSinceMs: number | null = null;
 
   constructor(

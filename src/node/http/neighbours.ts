@@ -1,6 +1,7 @@
 /**
- * The brokers of one machine share the HTTP port of the first one, which forwards requests with `?node=N` to the
- * others. The others accept requests only from the first broker, which proves itself with a key that only they know.
+ * The brokers of one machine share the first broker's HTTP port. The first broker forwards requests with `?node=N` to
+ * the others. They accept requests only from the first broker, which authenticates with a key that only these brokers
+ * know.
  */
 
 import { pathOf } from "../../http/origin/url.ts";
@@ -12,7 +13,7 @@ import type { Address } from "../../platform/network/network.ts";
 
 export interface Neighbours {
   readonly key: string;
-  /** Where the HTTP servers of the others are, by node id; null on all brokers but the first. */
+  /** The HTTP addresses of the other brokers, by node id. Only the first broker has them; null on the others. */
   readonly addresses: ReadonlyMap<number, Address> | null;
 }
 
@@ -70,7 +71,7 @@ export function withNeighbours(
   };
 }
 
-/** The node that a request asks about; null when it names none, or when all nodes would answer the same. */
+/** The node that a request is for. Null if the request names no node, or if all nodes would give the same response. */
 function nodeIn(url: string): string | null {
   const from = url.indexOf("?");
   return from < 0 || !OWN_PATHS.test(pathOf(url)) ? null : new URLSearchParams(url.slice(from)).get("node");

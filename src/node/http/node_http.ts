@@ -1,6 +1,6 @@
 /**
- * The HTTP server of a node. It listens from the beginning of the start, so that an unavailable address is reported
- * at once and probes are answered while logs are being checked. Routes are loaded by the first request.
+ * The HTTP server of a node. It listens from the very beginning of startup, so that an unavailable address is reported
+ * at once and probes get responses while logs are being checked. The routes are loaded on the first request.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -34,14 +34,16 @@ import { RemoteEnds } from "./remote_ends.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
 /**
- * How many requests start in one turn of the event loop; together they take a millisecond or two. Runtimes keep
- * accepting connections while any are pending, and fast clients reconnect within the turn, so without a limit nothing
- * else would run.
+ * The most requests that start in one turn of the event loop; together they take a millisecond or two. Without a limit
+ * nothing else would run, because runtimes keep accepting connections while any are pending, and fast clients reconnect
+ * within the same turn.
  */
 const REQUESTS_PER_TURN = 8;
 /** How long open responses may take when the node stops, in milliseconds. */
 const STOP_GRACE_MS = 1_000;
-/** The dashboard's history is loaded this long after the start, so as not to delay it, in milliseconds. */
+/**
+ * The delay before the dashboard's history is loaded, in milliseconds. It keeps the loading from slowing down startup.
+ */
 const HISTORY_AFTER_MS = 2_000;
 
 /** The response of a starting node: alive, but not ready. */
@@ -183,7 +185,7 @@ export class NodeHttp {
     this.#historyTimer = this.#context.platform.timers.after(HISTORY_AFTER_MS, () => void whole());
   }
 
-  /** The node is stopping: it is no longer ready, and streams end. */
+  /** Marks the node as stopping. It then reports that it is not ready, and ends its streams. */
   retire(): void {
     if (this.#serving === null) return;
     this.#serving.health.isStopping = true;

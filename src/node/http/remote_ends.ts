@@ -1,6 +1,6 @@
 /**
- * The end offsets of partitions that this broker's groups read but that have no replica here. They are requested from
- * the leaders while somebody views the lag.
+ * The end offsets of partitions that this broker's groups consume but that have no replica on this broker. The offsets
+ * are requested from the leaders only while somebody views the lag.
  */
 
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
@@ -54,7 +54,7 @@ export class RemoteEnds {
     this.#history = new EndOffsetHistory(parts.clock.wallMs());
   }
 
-  /** The last known end of a partition. When there is none, the next round requests it. */
+  /** The last known end offset of a partition. If it is unknown, the next round requests it. */
   find(topic: string, partition: number): RemoteEnd | undefined {
     const key = `${topic}/${partition}`;
     let wanted = this.#wanted.get(key);

@@ -17,7 +17,7 @@ export function acceptRate(config: () => BrokerConfig): AcceptRate {
   };
   return new AcceptRate(windows, (listener) => {
     const now = config();
-    // If brokers have their own listener, clients must not use up its connection rate.
+    // If there is a separate inter-broker listener, clients must not use up its connection rate.
     const isProtected = now.get("listeners").length > 1 &&
       listener.toUpperCase() === interBrokerListener(now).toUpperCase();
     return {

@@ -1,7 +1,7 @@
 /**
- * The listeners for clients and other brokers. They follow the configs while the broker runs (KIP-226): new ones are
- * opened, others moved or closed, and the registration is updated. The listener between brokers and those of the
- * controller never change while the broker runs, because a mistake there could not be corrected.
+ * The listeners for clients and other brokers. They follow config changes while the broker runs (KIP-226): listeners
+ * are opened, moved or closed, and the registration is updated. The inter-broker listener and the controller listeners
+ * never change while the broker runs, because a mistake there could not be corrected.
  */
 
 import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
@@ -63,7 +63,7 @@ export class ClientListeners {
     if (isBroker && listeners.length === 0) {
       throw new UsageError("listeners: a broker needs at least one listener of its own");
     }
-    // Wrong login configs are reported before the node joins its cluster.
+    // Validates the login configs now, so that errors are reported before the node joins its cluster.
     for (const { name } of listeners) context.loginOf(config, name);
     for (const listener of listeners) this.#bind(listener);
     this.incarnationId = uuidFromRandom((length) => context.platform.random.bytes(length));
@@ -251,7 +251,7 @@ function isAtSamePlace(
   return one?.name === other.name && formatAddress(one.address) === formatAddress(other.address);
 }
 
-/** Throws when the listener between the brokers or those of the controllers would change. */
+/** Throws if the change would affect the inter-broker listener or the controller listeners. */
 function refuseFixed(config: BrokerConfig, trial: BrokerConfig, among: string): void {
   const fixedIn = (one: BrokerConfig) => {
     const controllers = configuredListeners(one, "controller");

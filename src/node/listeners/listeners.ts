@@ -104,7 +104,7 @@ export function controllerListener(
   return { name, protocol, address: { host, port: rememberedPort }, advertised: null, isChosen: true };
 }
 
-/** The addresses by which the peers know a running controller: its own endpoint, and that in the list of voters. */
+/** The addresses by which peers know a running controller: its own endpoint, and its address in the list of voters. */
 export function controllerAddresses(
   config: BrokerConfig,
   { nodeId, bound, hostName }: {

@@ -17,7 +17,7 @@ import type { NameCertificate } from "../../server/access/handshake.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import type { NodeOptions } from "../node_context.ts";
 
-/** The name under which HTTP may have `ssl.*` configs of its own, as listeners have. */
+/** The pseudo listener name of HTTP. With it, HTTP can have its own `ssl.*` configs, like a listener. */
 const HTTP = "HTTP";
 
 export class NodeTls {
@@ -54,7 +54,7 @@ export class NodeTls {
     });
   }
 
-  /** How the listener called `name` is opened. Throws {@link UsageError} when it has no key. */
+  /** The options for opening the listener `name`. Throws {@link UsageError} if the listener has no TLS key. */
   listenOptions(name: string): ListenOptions {
     const kept = this.#kept.get(name.toUpperCase());
     if (kept === undefined) return {};
@@ -69,7 +69,7 @@ export class NodeTls {
       : listenerSetting(this.#config, "ssl.client.auth", { listener });
   }
 
-  /** How HTTP is served with TLS; undefined when it is not. */
+  /** The TLS settings for HTTP; undefined if HTTP does not use TLS. */
   get http(): HttpTls | undefined {
     const { tls: side } = this.listenOptions(HTTP);
     return side === undefined
@@ -106,7 +106,7 @@ export class NodeTls {
     }
   }
 
-  /** Reads keys and certificates for a listener that is to be opened, where its protocol needs them. */
+  /** Loads the keys and certificates for a listener before it is opened, if its protocol needs them. */
   async secure(name: string): Promise<void> {
     if (this.#kept.has(name) || !securityProtocolOf(this.#config, name).endsWith("SSL")) return;
     this.#kept.set(name, await this.#open(name));

@@ -13,7 +13,8 @@ import { interBrokerListener } from "../login/peer_login.ts";
 const MAP = "listener.security.protocol.map";
 
 /**
- * Throws {@link UsageError} with a line for each listener that is missing from a protocol map with secured listeners.
+ * If the protocol map has secured listeners, every listener must be in it. Throws {@link UsageError} with one line for
+ * each missing listener.
  */
 export function refuseUnmappedListeners(config: BrokerConfig): void {
   if (!isProtectionMapped(config)) return;
@@ -57,7 +58,9 @@ function namedListeners(config: BrokerConfig): { setting: BrokerConfigName; valu
   ];
 }
 
-/** Whether the map protects some listeners: then a missing one is probably a mistake. */
+/**
+ * Whether the protocol map secures any listener. If so, a listener that is missing from the map is probably a mistake.
+ */
 function isProtectionMapped(config: BrokerConfig): boolean {
   return /:\s*(SSL|SASL_)/i.test(config.statics.get(MAP)?.text ?? "");
 }

@@ -1,6 +1,6 @@
 /**
- * The cluster's users from the metadata log. Their SCRAM keys verify every login with a name and a password: SCRAM,
- * PLAIN without its own user list, and HTTP.
+ * The cluster's users from the metadata log. Their SCRAM keys verify all password logins: SCRAM, HTTP, and PLAIN if it
+ * has no user list of its own.
  */
 
 import { createHmac } from "node:crypto";
@@ -64,8 +64,8 @@ export class Accounts {
   }
 
   /**
-   * The user with which nodes log in to controllers. The password from the node's own configs is accepted too.
-   * Otherwise there is a deadlock: controllers get the newest users only from a leader, and can elect one only after
+   * Finds the user with which nodes log in to controllers. The password from this node's own configs is accepted too,
+   * to avoid a deadlock. Controllers get the newest users only from a leader, but they can elect a leader only after
    * they have logged in to each other.
    */
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {

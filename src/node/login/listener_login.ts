@@ -43,7 +43,7 @@ export function listenerLogin(
   return new CurrentLogin(config, listener, tools);
 }
 
-/** Follows the configs of its listener while the node runs (KIP-226); invalid ones are ignored. */
+/** A login that follows its listener's configs while the node runs (KIP-226). Invalid configs are ignored. */
 class CurrentLogin implements ListenerLogin {
   readonly #make: () => ConfiguredLogin;
   readonly #config: BrokerConfig;

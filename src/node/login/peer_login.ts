@@ -30,7 +30,7 @@ export function nodeLogins(config: BrokerConfig, platform: Platform): NodeLogins
   };
 }
 
-/** The listener by which brokers reach each other: by its name, by its protocol, or else the first. */
+/** The inter-broker listener. It is selected by name, otherwise by protocol; the default is the first listener. */
 export function interBrokerListener(config: BrokerConfig): string {
   const named = config.get("inter.broker.listener.name");
   if (named !== null) return named.toUpperCase();
@@ -85,7 +85,8 @@ function peerLogin(
       `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
   );
   if (!config.isSingleNode) throw error;
-  // A single node has no peers to log in to. If others join it, their errors say what is missing.
+  // A single node has no peers to log in to, so it may start without credentials. If other nodes join later, the login
+  // errors say what is missing.
   return {
     mechanism,
     begin: () => {

@@ -1,6 +1,6 @@
 /**
- * Finds the cluster again when all known controllers are gone, because others may have replaced them since this node
- * last ran. Any known node can report the current controllers.
+ * Finds the cluster again when all known controllers are gone. They may have been replaced since this node last ran.
+ * Any known node can report the current controllers.
  */
 
 import { peerEndpoint } from "../../metadata/machines.ts";
@@ -14,7 +14,7 @@ import { type ClusterSearchOptions, findCluster } from "./cluster_search.ts";
 export interface ClusterRecallOptions {
   readonly quorum: MetadataQuorum;
   readonly nodeId: number;
-  /** The listener between brokers; null for the first one. */
+  /** The name of the inter-broker listener; null means the first listener. */
   readonly listener: string | null;
   readonly search: ClusterSearchOptions;
 }

@@ -26,7 +26,8 @@ export interface ClusterFacts {
   /** The address of the active controller; null while there is none. */
   readonly leader: Address | null;
   /**
-   * The id of the active controller, or -1. Only that node returns all these facts, so a node with this id is running.
+   * The id of the active controller, or -1. Only the active controller returns all these facts, so a node with this id
+   * is known to be running.
    */
   readonly leaderId: number;
   /** Every known node id in use. */
@@ -55,7 +56,7 @@ const MAX_BACKOFF_MS = 1_000;
 /** How often the waiting message is repeated during startup, in milliseconds. */
 const REPEAT_MS = 5_000;
 
-/** Logs what a start waits for: at once, when the reason changes, and again every few seconds. */
+/** Logs why startup is waiting. Logs at once, whenever the reason changes, and again every few seconds. */
 export function waitingLog(
   { clock, logger }: Pick<ClusterSearchOptions, "clock" | "logger">,
   message: string,
@@ -71,7 +72,7 @@ export function waitingLog(
   };
 }
 
-/** Asks `members` in turn until one answers. Throws `UnreachableError` when none did within `timeoutMs`. */
+/** Queries `members` in turn until one responds. Throws `UnreachableError` if none responds within `timeoutMs`. */
 export async function findCluster(
   members: readonly Address[],
   timeoutMs: number,

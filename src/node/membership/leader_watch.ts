@@ -8,7 +8,7 @@ import type { Logger } from "../../core/logger.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 import type { QuorumMember } from "../quorum_member.ts";
 
-/** The time without a leader before the first warning. The interval doubles up to the last value. */
+/** The time without a leader before the first warning. The interval then doubles, up to `LAST_WARNING_MS`. */
 const FIRST_WARNING_MS = 5_000;
 const LAST_WARNING_MS = 60_000;
 
@@ -32,7 +32,7 @@ export class LeaderWatch {
     this.#recall = tools.recall;
   }
 
-  /** Call it when the node joins the quorum. Before that, while it checks its logs, it cannot know a leader. */
+  /** Call this when the node joins the quorum. Before that the node is checking its logs and cannot know a leader. */
   start(): void {
     this.#member.quorum.onLeadership(() => this.#look());
     this.#look();

@@ -1,6 +1,6 @@
 /**
- * Finds the node's id and cluster. From the second start on the data directory has both. Before that they come from
- * the configs or, without them, from the cluster that the node joins.
+ * Finds the node's id and cluster. After the first start, both are stored in the data directory. On the first start
+ * they come from the configs or, if not configured, from the cluster that the node joins.
  */
 
 import { type Registrant, registrationRequest } from "../../broker/controller_link/registration.ts";
@@ -29,7 +29,7 @@ export interface Membership {
   readonly joining: ClusterFacts | null;
   readonly roles: readonly string[];
   readonly notes: NodeNotes;
-  /** Whether the node is new or was started with `--join`, so that an earlier removal does not exclude it. */
+  /** Whether the node is new or was started with `--join`. Such a node may join even if it was removed earlier. */
   readonly joins: boolean;
   /** Where to look for the controllers while none is known from the metadata log. */
   readonly controllers: readonly Address[];
@@ -50,7 +50,7 @@ export async function findMembership(
 ): Promise<Membership> {
   const existing = readMetaProperties(search, directory);
   const written = readNotes(search.disk, directory);
-  // Without an id, the first start failed before the node became a member of a cluster.
+  // If no id is stored, the first start failed before the node became a member. Its saved controllers are then ignored.
   const notes = existing === null ? { ...written, controllers: [] } : written;
   const setting = memberSetting(config, existing);
   const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
@@ -78,8 +78,8 @@ export async function findMembership(
 }
 
 /**
- * The config that lists nodes of the cluster. An unformatted directory has no cluster id, so the listed controllers
- * provide that too.
+ * Selects the config that lists nodes of the cluster. An unformatted directory has no cluster id, so the node also gets
+ * that id from the listed controllers.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   const isToldApart = existing !== null || config.get("cluster.id") !== null ||
@@ -104,7 +104,8 @@ async function lookFor(
 }
 
 /**
- * The configured roles. The default is both, or only broker if the voters are other nodes or there are enough of them.
+ * The configured roles. By default a node is both broker and controller. It is only a broker if the configured voters
+ * are other nodes, or if the cluster has enough voters.
  */
 function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
   const roles = config.get("process.roles");
@@ -177,7 +178,8 @@ async function tryId(
 ): Promise<number> {
   const connection = await ClientConnection.open(leader, search);
   try {
-    // The directories get their ids after the node has one; the final registration reports them.
+    // Uses a temporary directory id, because the directories get their ids only after the node has its id. The final
+    // registration reports the real ids.
     const logDirs = [uuidFromRandom((length) => search.random.bytes(length))];
     const response = await connection.send(
       brokerRegistration,
@@ -227,8 +229,8 @@ export function settledConfig(
 }
 
 /**
- * The id of a cluster that starts from a list of controllers; undefined without one. Its nodes start at the same time
- * and cannot ask each other, so each computes it from the list.
+ * The cluster id derived from a configured list of controllers; undefined if there is no list. These nodes start at the
+ * same time and cannot query each other, so each computes the id from the list.
  */
 export function clusterIdOfVoters(config: BrokerConfig): Uuid | undefined {
   const voters = [...config.get("controller.quorum.voters")].sort().join();

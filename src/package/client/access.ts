@@ -74,7 +74,7 @@ export async function clientAccess(
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     connectTimeoutMs: flags.timeout,
   };
-  // An empty name prevents the use of the file in SLUICE_CLIENT_CONFIG.
+  // An empty `clientConfig` prevents the use of the file named in SLUICE_CLIENT_CONFIG.
   return { cluster, flags: { ...flags, clientConfig: "" } };
 }
 

@@ -23,7 +23,7 @@ export function adminOf(cluster: Cluster, call: (run: () => Promise<unknown>) =>
       checkOptions(name, options, { signal: SIGNAL });
       return orAborted(options.signal, () => runOperation(cluster, name, input));
     });
-  // `await` and JSON look up the last two names.
+  // `then` and `toJSON` are not operations: `await` and JSON serialization look up these names.
   const isOperation = (name: string) => !(name in Object.prototype) && name !== "then" && name !== "toJSON";
   return new Proxy({} as Admin, {
     get: (target, name) =>

@@ -26,7 +26,10 @@ export function integer(least: number, most: number): Rule {
   return [`an integer from ${least} to ${most}`, accepts as Rule[1]];
 }
 
-/** Throws {@link UsageError}. It shows no part of an object, and no value of a secret. */
+/**
+ * Checks a value against a rule, and throws {@link UsageError} if it is invalid. The message never shows the content of
+ * an object or the value of a secret.
+ */
 export function checkValue(name: string, value: unknown, [expected, accepts]: Rule): void {
   if (accepts(value)) return;
   const isShown = (Object(value) !== value && !/pass(word|phrase)|key$|configs/.test(name)) || value === "";

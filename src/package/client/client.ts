@@ -70,7 +70,8 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
     partitions,
     producer: { ...PRODUCER_OPTIONS, compression, timeoutMs },
   });
-  // Operations may wait for the controller, and would delay records on the same connection.
+  // Admin operations get their own connections. They may wait for the controller, which would delay records on a shared
+  // connection.
   const adminCluster = new Cluster(access.cluster);
   const readers = { cluster: access.cluster, formats, open: new Set<{ close(): Promise<void> }>() };
   let closing: Promise<void> | null = null;
@@ -155,7 +156,7 @@ function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: Wor
   return worker;
 }
 
-/** Rejects when the schema registry fails: that would fail every job and use up its deliveries. */
+/** Rejects if the schema registry fails. Otherwise every job would fail and use up its delivery attempts. */
 async function runJob<V, K>(
   delivery: Delivery,
   serdes: Serdes,

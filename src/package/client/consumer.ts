@@ -39,7 +39,7 @@ const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
   value: ANY,
   signal: SIGNAL,
 };
-/** How often a slow loop commits and follows rebalances within the records of one fetch. */
+/** How often a slow loop commits and handles rebalances while it processes the records of one fetch. */
 const KEEP_UP_MS = 250;
 
 interface ConsumerParts {
@@ -87,7 +87,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const { clock } = this.#cluster.options;
     const { signal } = this.#options;
     let isInBody = false;
-    // The body of the loop finishes its record first, so that the last commit includes it.
+    // If the loop body is running, it finishes its record before the consumer closes, so that the last commit includes
+    // that record.
     const stopListening = onAbort(signal, () => void (isInBody || this.close()));
     try {
       const reader = await this.#open();
@@ -146,7 +147,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     return this.close();
   }
 
-  /** The group member; the current record now counts as processed for it. */
+  /** Returns the group member, and marks the current record as processed. */
   #member(call: string): GroupConsumer {
     if (this.#options.group === undefined) throw new UsageError(`${call}: the consumer has no group`);
     if (!(this.#reader instanceof GroupConsumer) || this.#closing !== null) {

@@ -86,7 +86,7 @@ export class ClientFormats {
     if (typeof serde[use] !== "function") {
       throw new UsageError(`the format of the ${part} has no function ${use}`);
     }
-    // A program's own serde may have a field with that name.
+    // Also compares the `serialize` function, because a program's own serde may have a `schema` field too.
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema]);
     const known = this.#withSchemas.get(name) ??
@@ -96,7 +96,7 @@ export class ClientFormats {
   }
 }
 
-/** Reads the schemas that a record needs; null when they are known. Rejects when the registry fails. */
+/** Loads the schemas that a record needs. Returns null if they are already cached. Rejects if the registry fails. */
 export function schemasFor(
   serdes: Serdes,
   place: TopicPartition,

@@ -96,7 +96,8 @@ export class RecordSender {
       };
       const encode = () => Array.from(records, (record) => this.#encode(topic, record, serdes));
       const { keySerde, valueSerde } = serdes;
-      // Without schemas the records are encoded now, so that the caller may change its objects.
+      // If no schema must be loaded, the records are encoded now, so that the caller may change its objects right after
+      // the call.
       const encoded = (keySerde.beforeWriting ?? valueSerde.beforeWriting) === undefined ? encode() : null;
       const pass = (): Promise<void> | undefined =>
         (keySerde.beforeWriting?.(topic) ?? valueSerde.beforeWriting?.(topic))?.then(pass) ??

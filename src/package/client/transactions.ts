@@ -27,9 +27,12 @@ export class Transactions {
   readonly #cluster: Cluster;
   readonly #parts: TransactionsParts;
   readonly #producers = new Map<string, TransactionalProducer>();
-  /** Ids that another producer has taken over. Taking one back would fence that producer in turn. */
+  /**
+   * Transactional ids that another producer has taken over. They are not used again, because that would fence the other
+   * producer.
+   */
   readonly #fenced = new Map<string, unknown>();
-  /** By id, the end of its last transaction. */
+  /** For each transactional id, a promise that settles when its last transaction ends. */
   readonly #last = new Map<string, Promise<unknown>>();
 
   constructor(cluster: Cluster, parts: TransactionsParts) {
@@ -77,7 +80,10 @@ export class Transactions {
     return producer;
   }
 
-  /** `end` refuses further calls, and resolves with the results of all calls, also those that nobody awaited. */
+  /**
+   * Begins a transaction. The returned `end` rejects further calls, and resolves with the results of all calls,
+   * including those that nobody awaited.
+   */
   #begin(id: string, producer: TransactionalProducer) {
     producer.begin();
     const sender = new RecordSender(producer, {

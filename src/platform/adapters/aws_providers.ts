@@ -17,7 +17,8 @@ export const awsProviders: AwsProviders = {
 
   async ofProfile(profile, files, { tokenService, container, instanceEndpoint }) {
     const { fromIni } = await import("@aws-sdk/credential-provider-ini");
-    // An endpoint in `clientConfig` would also get the requests for single sign-on.
+    // Sets the endpoints through environment variables. An endpoint in `clientConfig` would also receive the single
+    // sign-on requests.
     setVariable("AWS_ENDPOINT_URL_STS", tokenService.endpoint);
     setVariable("AWS_EC2_METADATA_SERVICE_ENDPOINT", instanceEndpoint);
     return await fromIni({
@@ -56,7 +57,7 @@ export const awsProviders: AwsProviders = {
   },
 };
 
-/** An empty text keeps a provider from using its own default. */
+/** An empty string keeps a provider from using its default file. */
 function fileOptions({ credentialsFile, configFile }: ProfileFiles) {
   return { filepath: credentialsFile ?? "", configFilepath: configFile ?? "", ignoreCache: true };
 }

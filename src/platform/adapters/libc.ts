@@ -17,14 +17,14 @@ export type OpenLibrary = <Calls>(
 
 /** Opens libraries in this runtime; undefined when unsupported or not permitted. */
 function openLibrary(): OpenLibrary | undefined {
-  // Asking Deno for a builtin module costs tens of milliseconds.
+  // Handles Deno first, because looking up a builtin module there costs tens of milliseconds.
   if ("Deno" in globalThis) return denoOpenLibrary();
   const builtin = process as { getBuiltinModule?: (name: string) => unknown };
   const bun = builtin.getBuiltinModule?.("bun:ffi") as { readonly dlopen: OpenLibrary } | undefined;
   return bun?.dlopen;
 }
 
-/** Where the C library is, by `process.platform`; the second one of Linux is musl's. */
+/** The file names of the C library, by `process.platform`. The second name for Linux is musl's. */
 const C_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   linux: ["libc.so.6", "libc.so"],
   darwin: ["libSystem.B.dylib"],

@@ -1,8 +1,8 @@
 /**
- * System calls of Linux that copy bytes less often than the runtimes' own functions: from a file to a socket, and
- * from a socket to their destination. Everything works without them, too: where {@link loadLibc} or the kernel does
- * not support them, no range counts as cached, and so no file is sent directly. None of them blocks: sockets are
- * non-blocking, and only cached data is sent.
+ * Linux system calls that need fewer copies than the runtimes' own functions. They send from a file to a socket, and
+ * receive from a socket directly into the target buffer. They are optional: if {@link loadLibc} or the kernel does not
+ * support them, no range counts as cached, and so no file is sent directly. None of them blocks, because sockets are
+ * non-blocking and only cached data is sent.
  */
 
 import process from "node:process";
@@ -69,14 +69,20 @@ export function sendFile(socket: number, file: number, from: number, length: num
   return Math.max(0, calls.sendfile(socket, file, position, length));
 }
 
-/** Sends bytes, announcing that more follow at once; returns how many the socket accepted, 0 for any failure. */
+/**
+ * Sends bytes, and tells the kernel that more follow immediately. Returns how many bytes the socket accepted, or 0 on
+ * any failure.
+ */
 export function sendBefore(socket: number, bytes: Uint8Array): number {
   const calls = available();
   if (calls === null) return 0;
   return Math.max(0, calls.send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE));
 }
 
-/** Receives available data as far as it fits; returns the number of bytes, 0 for none, at the end or on failure. */
+/**
+ * Receives as much available data as fits into `target`, and returns the number of bytes. Returns 0 if there is no
+ * data, at the end of the stream, or on failure.
+ */
 export function receive(socket: number, target: Uint8Array): number {
   const calls = available();
   if (calls === null) return 0;
@@ -95,8 +101,9 @@ export function cork(socket: number, on: boolean): void {
 const RENO = new TextEncoder().encode("reno");
 
 /**
- * Turns off pacing for a connection within this machine. The default congestion control may be one that paces by the
- * estimated bandwidth, such as BBR. Here that only estimates the process scheduler and wastes timers.
+ * Turns off pacing for a connection within this machine. The default congestion control, such as BBR, may pace by
+ * estimated bandwidth. On a local connection the estimate reflects only process scheduling, so pacing just wastes
+ * timers.
  */
 export function sendUnpaced(socket: number): void {
   available()?.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, RENO, RENO.length);

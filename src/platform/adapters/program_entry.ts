@@ -1,4 +1,7 @@
-/** Finds this program for helper processes. It may run inside another program, whose entry must not be started. */
+/**
+ * Finds the entry point of Sluice for helper processes. Sluice may run inside another program, and helpers must not
+ * start that program.
+ */
 
 import * as fs from "node:fs";
 import process from "node:process";
@@ -16,7 +19,10 @@ export function programEntry(): string | null {
     : `${root}/main.ts`;
 }
 
-/** A path of the executable that runs now. On Linux that exists even after an upgrade has replaced or removed `path`. */
+/**
+ * A path to the running executable. On Linux the returned path works even after an upgrade has replaced or removed
+ * `path`.
+ */
 export function runningExecutable(path: string): string {
   if (process.platform !== "linux") return path;
   const running = `/proc/${process.pid}/exe`;

@@ -5,7 +5,10 @@ import { exec } from "node:child_process";
 const TIMEOUT_MS = 60_000;
 const MAX_OUTPUT_BYTES = 1024 * 1024;
 
-/** The standard output of a command. The error has its standard error, but not the command, which may contain secrets. */
+/**
+ * Runs a command and returns its standard output. On failure, the error includes standard error but not the command,
+ * which may contain secrets.
+ */
 export function outputOf(command: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = exec(

@@ -1,7 +1,7 @@
 /**
- * Databases in SQLite. SQLite has checksums only for its write-ahead log, so a seal beside the main file holds that
- * file's checksum. The main file changes only when the log is folded into it, and is verified before each fold and on
- * opening. A crash while folding invalidates the seal, and the caller rebuilds the database.
+ * Databases in SQLite. SQLite has checksums only for its write-ahead log, so a separate seal file holds the checksum of
+ * the main file. The main file changes only when the log is folded into it (a checkpoint). It is verified before each
+ * fold and on opening. A crash during a fold invalidates the seal, and the caller then rebuilds the database.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -14,14 +14,14 @@ import { messageOf } from "../../core/errors.ts";
 import { type Database, DatabaseError, type OpenDatabase, type Table } from "../database.ts";
 
 const PAGE_CACHE_KIB = 2_048;
-/** The log is folded when it is larger than this, and than a quarter of the main file. */
+/** The write-ahead log is folded into the main file when it exceeds both this size and a quarter of the main file. */
 const FOLD_BYTES = 16_777_216;
 const READ_BYTES = 1_048_576;
 const CHECKSUM_BYTES = 4;
 
 /** Null where the runtime has no SQLite. */
 export async function sqliteDatabases(): Promise<OpenDatabase | null> {
-  // A name that is computed keeps bundlers and older runtimes from resolving it.
+  // The name is computed so that bundlers and older runtimes do not try to resolve it.
   const name = ["node", "sqlite"].join(":");
   const sqlite = (process.getBuiltinModule?.(name) ?? await import(name).catch(() => null)) as
     | typeof import("node:sqlite")
@@ -75,7 +75,7 @@ class SqliteDatabase implements Database {
           `pragma wal_autocheckpoint = 0; pragma cache_size = -${PAGE_CACHE_KIB}`,
       );
       if (isNew) await this.#seal(0);
-      // Each commit names the main file that it changes.
+      // Each commit records which version of the main file it applies to.
       if (![sealedVersion, this.#checksum].includes(this.#version())) {
         throw this.#damage("its write-ahead log belongs to another file");
       }
@@ -127,7 +127,8 @@ class SqliteDatabase implements Database {
     await this.#folding;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
     if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
-      // The cache may spill to disk during this wait: such writes must not be committed on their own.
+      // Opens a transaction first. The cache may spill to disk during the wait, and those writes must not be committed
+      // on their own.
       this.#run(() => this.#sqlite!.exec("begin"));
       this.#folding = this.#fold().catch((error) => void this.#fail(error));
       await this.#folding;
@@ -156,7 +157,7 @@ class SqliteDatabase implements Database {
       throw this.#errorOf(error);
     } finally {
       sqlite?.close();
-      // Closing has folded the log, so the seal of a database that has failed is not valid any more.
+      // Removes a failed database. Closing it has folded the log, so its seal is no longer valid.
       if (!isKept) rmSync(this.#directory, { recursive: true, force: true });
     }
   }
@@ -205,7 +206,7 @@ class SqliteDatabase implements Database {
     throw this.#damage("checksum mismatch in a row");
   }
 
-  /** After one failure all operations fail: SQLite may have undone the writes since the last commit. */
+  /** After one failure all operations fail, because SQLite may have rolled back the writes since the last commit. */
   #run<T>(operation: () => T): T {
     if (this.#failure !== null) throw this.#failure;
     try {
@@ -233,7 +234,10 @@ class SqliteDatabase implements Database {
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Runtimes bind an empty array as NULL. Empty text sorts before all bytes, as the empty key must. */
+/**
+ * Stores the empty key as empty text, because runtimes bind an empty array as NULL. Empty text sorts before all byte
+ * strings, so the order stays correct.
+ */
 const storedKey = (key: Uint8Array) => key.length === 0 ? "" : key;
 
 /** FNV-1a: rows are short, and a native call would cost more than the loop. */

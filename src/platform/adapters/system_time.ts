@@ -51,7 +51,7 @@ const turnQueue = new TurnQueue({ nextTurn, afterNetwork: nextTurn, nowMs: () =>
 export const systemTimers: Timers = {
   after: (delayMs, task) => new SystemTimer(delayMs, task),
   sleep: (delayMs) => new Promise((resolve) => new SystemTimer(delayMs, resolve)),
-  // The next turn follows the network in any case, so short work skips the queue.
+  // Short work skips the queue, because the network is polled before the next turn anyway.
   yield: (isShort) => isShort === true ? new Promise(nextTurn) : turnQueue.next(),
   turns: new Turns(nextTurn),
 };

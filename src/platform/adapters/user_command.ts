@@ -10,14 +10,14 @@ export interface CommandOptions {
   readonly input: Uint8Array;
   /** All its variables. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Gets its standard error. Its standard output is that of this process. */
+  /** Receives the command's standard error. The command's standard output is shared with this process. */
   onStderr(bytes: Uint8Array): void;
 }
 
 export interface RunningCommand {
   /** Resolves with its exit code, or the name of the signal that ended it. Rejects when it cannot be started. */
   readonly ended: Promise<number | string>;
-  /** Also reaches the processes that it has started, where the system has process groups. */
+  /** Sends a signal to the command, and also to its children if the system has process groups. */
   signal(signal: "SIGTERM" | "SIGKILL"): void;
 }
 

@@ -39,7 +39,10 @@ export function isWildcard(host: string): boolean {
   return host === "0.0.0.0" || host === "::" || host === "";
 }
 
-/** Whether an address is reachable from this machine only. Names other than localhost may resolve to anything. */
+/**
+ * Whether an address is reachable from this machine only. Host names other than localhost return false, because they
+ * may resolve to anything.
+ */
 export function isLoopback(host: string): boolean {
   return host.toLowerCase() === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
 }

@@ -25,9 +25,9 @@ export function localRoute({ host, port }: Address, bound: Address): LocalRoute 
 }
 
 /**
- * Wraps a platform so that its connections and datagrams use the current `routes`. On such a route a certificate may
- * have any name that the machine advertises, because certificates rarely contain the machine's own host name, which a
- * controller advertises by default.
+ * Wraps a platform so that its connections and datagrams use the current `routes`. On such a route, a certificate may
+ * have any name that the machine advertises. The reason is that a controller advertises the machine's host name by
+ * default, and certificates rarely contain that name.
  */
 export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
   const localOf = (address: Address) =>

@@ -45,8 +45,8 @@ export interface Connection {
   readonly local: Address;
   readonly remote: Address;
   /**
-   * Only with TLS: resolves after the handshake. Rejects with the code "tls" when it fails, and like reads when the
-   * connection ends before. The accepting side must await it before anything else.
+   * Only with TLS: resolves after the handshake. Rejects with the code "tls" if the handshake fails, and with the same
+   * error as a read if the connection ends first. The accepting side must await it before anything else.
    */
   readonly secured?: Promise<TlsSession> | undefined;
   /**
@@ -55,31 +55,31 @@ export interface Connection {
    */
   read(target: Uint8Array): Promise<number>;
   /**
-   * Only on some networks: passes all received data to `take`, in the turn in which it arrives; the receiver owns it.
-   * Resolves with true once `take` has returned false, and with false at the end of the stream. It saves the copy and
-   * the promise of {@link read}; the two may be mixed.
+   * Only on some networks: passes each received chunk to `take` in the turn in which it arrives. `take` then owns the
+   * chunk. Resolves with true once `take` has returned false, and with false at the end of the stream. This avoids the
+   * copy and the promise of {@link read}. Both methods may be used on one connection.
    */
   takeChunks?(take: (chunk: Uint8Array<ArrayBuffer>) => boolean): Promise<boolean>;
   /**
-   * Only on some networks: reads available data into `target` without waiting, and returns its length. 0 does not
-   * mean the end: there is nothing now, or {@link read} will tell the reason.
+   * Only on some networks: reads available data into `target` without waiting, and returns its length. A result of 0
+   * does not signal the end of the stream. Either no data is available yet, or {@link read} will report the reason.
    */
   readNow?(target: Uint8Array): number;
   /** Writes all of `bytes`; resolves when they are with the operating system and `bytes` may be reused. */
   write(bytes: Uint8Array): Promise<void>;
   /**
-   * Only on some networks: writes as much of the first `length` bytes as the system accepts without waiting, and
-   * returns how much. 0 is no error: {@link write} tells the reason.
+   * Only on some networks: writes as many of the first `length` bytes as the system accepts without waiting, and
+   * returns that count. A result of 0 is not an error; {@link write} reports any error.
    */
   writeNow?(bytes: Uint8Array, length: number): number;
   /**
-   * Only on some networks: writes `before`, part of a file without copying it through this process's memory, and
-   * `behind`. Fails with "reset" when the file changes before the system has sent it.
+   * Only on some networks: writes `before`, then part of a file, then `behind`. The file's bytes are not copied through
+   * this process's memory. Fails with "reset" if the file changes before the system has sent it.
    */
   writeFile?(before: Uint8Array, range: FileRange, behind: Uint8Array): Promise<void>;
   /**
-   * {@link writeFile} copies through memory in small parts, so data that is already in memory is better sent from
-   * there.
+   * Set if {@link writeFile} copies through memory in small parts. Data that is already in memory is then better sent
+   * from memory.
    */
   readonly copiesFiles?: true;
   /** Ends this direction: the peer reads the remaining bytes and then 0. Reading continues. */

@@ -47,8 +47,8 @@ export interface TlsClientSide {
   /** Whether the certificate must contain the name of the connected host. */
   readonly checksHost: boolean;
   /**
-   * Alternative names, of which the certificate must contain one, when the connection does not use the advertised
-   * address.
+   * Alternative host names, used when the connection does not go to the advertised address. The certificate must
+   * contain one of them.
    */
   readonly hosts?: readonly string[];
 }
@@ -59,6 +59,6 @@ export interface TlsSession {
   readonly cipher: string;
   /** The certificate of the other side, in DER; null when it has none. */
   readonly peer: Uint8Array | null;
-  /** Why that certificate is not trusted; null when it is, or there is none. */
+  /** Why the peer's certificate is not trusted; null if it is trusted or the peer has no certificate. */
   readonly distrust: string | null;
 }

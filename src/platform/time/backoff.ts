@@ -7,7 +7,7 @@ export interface BackoffOptions {
   readonly maxMs: number;
 }
 
-/** The longest wait of producers and consumers between two attempts, unless the first one is longer. */
+/** The maximum retry back-off of producers and consumers, unless their initial back-off is already longer. */
 export const MAX_RETRY_MS = 1_000;
 /** The share of the wait that is random, in either direction. */
 const JITTER = 0.2;

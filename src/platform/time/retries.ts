@@ -19,7 +19,7 @@ export class Retries {
   readonly #options: RetryOptions;
   readonly #startMs: number;
   #failures = 0;
-  /** The back-off before the next attempt, once it is needed. */
+  /** The back-off before the next attempt; null until it is first needed. */
   #waitMs: number | null = null;
 
   /** The time counts from now on. */
@@ -34,7 +34,10 @@ export class Retries {
     return this.#platform.clock.monotonicMs() + this.#nextWaitMs() - this.#startMs <= timeoutMs;
   }
 
-  /** Resolves with true when it is time for the next attempt, and at once with false if that would begin too late. */
+  /**
+   * Waits for the back-off and resolves with true. Resolves with false at once if the next attempt would begin after
+   * the deadline.
+   */
   async next(timeoutMs: number = this.#options.timeoutMs ?? Infinity): Promise<boolean> {
     if (!this.isWithin(timeoutMs)) return false;
     await this.#platform.timers.sleep(this.#nextWaitMs());

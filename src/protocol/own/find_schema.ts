@@ -10,12 +10,13 @@ const findSchemaRequest = message("FindSchemaRequest", {
   flexible: "0+",
   fields: {
     /**
-     * With an id or a GUID: the usual subject of the records. Otherwise the subject whose newest version is requested.
+     * If an id or a GUID is given, this is the usual subject of the records. Otherwise it is the subject whose newest
+     * version is requested.
      */
     subject: string("0+"),
     id: int32("0+", { default: -1 }),
     guid: string("0+", { default: "" }),
-    /** With a type, `schema` is registered under the subject unless it already exists there. */
+    /** If a type is given, `schema` is registered under the subject, unless it already exists there. */
     schemaType: string("0+", { default: "" }),
     schema: bytes("0+"),
   },

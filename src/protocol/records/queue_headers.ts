@@ -3,7 +3,7 @@
 /** When a record is due, in milliseconds since 1970. Only groups with `share.delayed.delivery.enable` wait for it. */
 export const DELIVER_AT_HEADER = "sluice-deliver-at";
 
-/** The headers of a dead letter, in their order (KIP-1191). Only Sluice writes `reason`, which a worker has sent. */
+/** The headers of a dead letter, in order (KIP-1191). `reason` comes from a worker, and only Sluice writes it. */
 export const DeadLetterHeader = {
   topic: "__dlq.errors.topic",
   partition: "__dlq.errors.partition",

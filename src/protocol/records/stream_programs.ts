@@ -2,8 +2,11 @@
 
 /** The programs, and their status on each broker. */
 export const PROGRAMS_TOPIC = "__sluice_streams";
-/** The output of the programs: the key is the name of the program, the header "broker" says where it ran. */
+/**
+ * The topic for the programs' output. The key is the program's name, and the header "broker" says where the program
+ * ran.
+ */
 export const PROGRAM_LOGS_TOPIC = "__sluice_stream_logs";
 
-/** The header in which the broker that stores a record notes who has sent it, such as "User:alice". */
+/** The header that names the sender of a record, such as "User:alice". The broker sets it when it stores the record. */
 export const SENT_BY = "sent-by";

@@ -1,7 +1,8 @@
 /**
- * Records the committed end of the metadata log as this node has seen it, in a file beside the log's directory. If the
- * log ends earlier at the next start, it has lost committed records; so has a leader whose log ends earlier. The mark
- * follows the log within a second, and never passes its durable part. Kafka ignores the file.
+ * Records the committed end offset of the metadata log as this node has seen it, in a file beside the log's directory.
+ * If the log ends before this mark at the next start, it has lost committed records. The same is true of a leader whose
+ * log ends before the mark. The mark follows the log within a second, and never passes the log's durable end. Kafka
+ * ignores the file.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -95,8 +96,9 @@ export class CommitMark {
 }
 
 /**
- * Compares a log that was just opened with its mark. Other controllers have the missing records. If there is no other
- * controller, throws {@link UsageError}: the node must not start, because its newer topics would be unknown.
+ * Compares a log that was just opened with its commit mark. If records are missing, the other controllers still have
+ * them. If there is no other controller, throws {@link UsageError}. The node must not start then, because it would not
+ * know its newer topics.
  */
 export function checkCommitted(
   log: MetadataLog,
@@ -112,8 +114,8 @@ export function checkCommitted(
   if (found.voters > 1) {
     return logger.warn(`${lost}: waiting for a controller that has them. If none has, ${accept} and restart`);
   }
-  // Deleting the whole directory also counts as a deliberate decision. The node reports the partitions that it then
-  // sets aside.
+  // If the whole metadata directory was deleted, that counts as the operator's decision too. The node then sets the
+  // unknown partitions aside and reports them.
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(`${lost}, and no other controller has a copy: restore a backup, or, ${accept}`);

@@ -23,7 +23,7 @@ export interface EncodedControlRecord {
   readonly value: Uint8Array;
 }
 
-/** All control records are written in version 0, as Kafka 4.4 does; each says so in its first field. */
+/** All control records are written in version 0, as in Kafka 4.4. The version is the first field of each record. */
 const VERSION = 0;
 
 function encode<M extends Message>(
@@ -72,7 +72,7 @@ export function snapshotHeader(lastContainedLogTimestamp: number): EncodedContro
   return encode("SnapshotHeader", snapshotHeaderRecord, { version: VERSION, lastContainedLogTimestamp });
 }
 
-/** The last record of a snapshot: one without it is incomplete. */
+/** The last record of a snapshot. A snapshot without it is incomplete. */
 export function snapshotFooter(): EncodedControlRecord {
   return encode("SnapshotFooter", snapshotFooterRecord, { version: VERSION });
 }

@@ -25,7 +25,7 @@ export interface MetaProperties {
 /** The cluster and node that a directory must belong to. */
 export interface ExpectedMeta {
   readonly nodeId: NodeId;
-  /** Any cluster when undefined; a new directory then gets a cluster id of its own. */
+  /** If undefined, any cluster is accepted, and a new directory gets a new cluster id. */
   readonly clusterId: string | undefined;
 }
 
@@ -66,7 +66,10 @@ export async function openMetaProperties(
   return meta;
 }
 
-/** Whether a directory has the file. An empty file means that an operator wants the directory to be filled again. */
+/**
+ * Whether a directory has `meta.properties`. An empty file counts as missing: it means that an operator wants the
+ * directory to be filled again.
+ */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
   return isWritten(disk, `${directory}/${META_PROPERTIES}`);
 }

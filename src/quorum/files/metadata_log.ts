@@ -34,7 +34,7 @@ const TAIL_BYTES = 4 * 1024 * 1024;
 
 /** A validated range of batches from a leader. */
 export interface FetchedBatches extends ControlSummary {
-  /** The whole batches: a response may end within one. */
+  /** Only the complete batches. A response may end in the middle of a batch. */
   readonly bytes: Uint8Array;
   readonly baseOffset: Offset;
   readonly endOffset: Offset;
@@ -74,7 +74,7 @@ export class MetadataLog {
       tailCache: new TailCache(TAIL_BYTES),
       producerIdExpirationMs: UNLIMITED,
       report: (event) => {
-        // Every start verifies the log; only damage is worth a message.
+        // Every start verifies the log, so a recovery that removed nothing is logged only at debug level.
         if (event.kind === "recovered" && event.cutBytes === 0) options.logger.debug(event.message);
         else options.logger.warn(event.message);
       },
@@ -86,7 +86,8 @@ export class MetadataLog {
       logStartOffset: 0,
       highWatermark: 0,
     });
-    // On a node without partitions nothing else syncs the name of this directory.
+    // Syncs the parent directory, because on a node without partitions nothing else makes this directory's entry
+    // durable.
     await disk.syncDirectory(options.dataDirectory);
     if (log.topicId === null) await log.saveTopicId(METADATA_TOPIC_ID);
     const opened = new MetadataLog(log, snapshots, isNew);
@@ -97,8 +98,9 @@ export class MetadataLog {
   }
 
   /**
-   * Whether the log contains the records of a snapshot, or starts at its end. A snapshot from the leader is stored
-   * before the old log is dropped. After a crash in between, the old log may be that of a leader that was replaced.
+   * Whether the log contains the records of a snapshot, or starts at the snapshot's end. A snapshot from the leader is
+   * stored before the old log is dropped. After a crash between these steps, the old log may still hold records from a
+   * former leader.
    */
   async #leadsTo({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
     if (this.endOffset < offset) return false;
@@ -174,8 +176,8 @@ export class MetadataLog {
   }
 
   /**
-   * Whole batches of about `maxBytes`, starting with the batch that holds `from`, all below `upTo`; none when a
-   * snapshot has replaced them meanwhile. Throws `DecodeError`, and `DiskError` when the disk has failed.
+   * Reads about `maxBytes` of whole batches below `upTo`, starting with the batch that holds `from`. Returns nothing if
+   * a snapshot has replaced them meanwhile. Throws `DecodeError`, or `DiskError` if the disk has failed.
    */
   async read(
     from: Offset,
@@ -196,9 +198,7 @@ export class MetadataLog {
     this.snapshots.push(id);
   }
 
-  /**
-   * Reads at most `maxBytes` of a snapshot from `position`, not beyond its end, and returns them with its total size.
-   */
+  /** Reads at most `maxBytes` of a snapshot from `position`. Returns the bytes and the snapshot's total size. */
   readSnapshotPiece(
     id: OffsetAndEpoch,
     position: number,
@@ -227,8 +227,8 @@ export class MetadataLog {
   }
 
   /**
-   * Keeps the two newest snapshots and the log after the older of them, so that a slightly lagging follower needs no
-   * snapshot. Returns the new start of the log, or null when it has not changed.
+   * Removes old snapshots and records. Keeps the two newest snapshots and the log after the older one, so that a
+   * slightly lagging follower needs no snapshot. Returns the new log start offset, or null if it has not changed.
    */
   removeOld(): Offset | null {
     const { disk } = this.#log.context;

@@ -67,8 +67,8 @@ export class PeerRequests {
   }
 
   /**
-   * The log has the addresses that controllers had when they last voted. When all of them have moved since, no leader
-   * can write the new ones, so the configured addresses come first.
+   * Prefers the configured addresses to those in the log. The log has the addresses that controllers had when they last
+   * voted. If all controllers have moved since then, no leader can be elected to write the new addresses.
    */
   #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
     const bootstrap = this.#found.get(to) ??

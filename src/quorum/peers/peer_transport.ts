@@ -1,6 +1,7 @@
 /**
- * Sends requests to other controllers, on two connections each: a Fetch waits at the leader for new records, and
- * other requests (votes, new leaders, changes of voters) must not wait behind it.
+ * Sends requests to other controllers, with two connections to each. One connection is for Fetch, which waits at the
+ * leader for new records. Other requests (votes, new leaders, voter changes) use the second, so that they do not wait
+ * behind a Fetch.
  */
 
 import type { ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -15,7 +16,7 @@ import type { QuorumTransport } from "../options.ts";
 
 export class PeerTransport implements QuorumTransport {
   readonly #connections: Connections;
-  /** The error of the last request to each address; none for those that answered. */
+  /** The error of the last request to each address. Addresses that responded have no entry. */
   readonly #troubles = new Map<string, string>();
   #isClosed = false;
 

@@ -65,7 +65,7 @@ function leaderIn(
   partition: Parameters<typeof leaderInfo>[0] | undefined,
   { listenerName }: WireContext,
 ): LeaderInfo | null {
-  // An error for the whole response comes without partitions.
+  // A response with a top-level error has no partitions.
   const told = answer.errorCode === ErrorCode.NONE
     ? partition
     : { ...NO_LEADER, errorCode: answer.errorCode };
@@ -198,7 +198,7 @@ async function askFetch(
       snapshotId: idOrNull(partition?.snapshotId),
       records: null,
     },
-    // A copy, because the buffer of the response is used again.
+    // Copies the records, because the response's buffer is reused.
     bytes: partition?.records?.slice() ?? null,
   };
 }

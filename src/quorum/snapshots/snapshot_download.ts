@@ -26,7 +26,7 @@ export class SnapshotDownload {
     }
   }
 
-  /** Writes a part at its position. The first part of another snapshot replaces the file. */
+  /** Writes a part at its position. The first part of a different snapshot starts a new file. */
   put(id: OffsetAndEpoch, position: number, bytes: Uint8Array): void {
     const name = snapshotName(id);
     if (position === 0 || name !== this.#name) {
@@ -36,7 +36,7 @@ export class SnapshotDownload {
       this.#file.truncate(0);
     }
     assert(this.#file !== null, "a download has begun");
-    // Raft ignores a part at another position as well.
+    // Ignores a part that does not continue the file, as raft does.
     if (position === this.#file.size) this.#file.write(bytes, position);
   }
 

@@ -15,7 +15,7 @@ import { type ControlSummary, emptyControlSummary, summarizeControlBatch } from 
 export interface SnapshotContent {
   /** The values of its metadata records, in order: views of the file's bytes. */
   readonly values: readonly Uint8Array[];
-  /** At most one voter set and one kraft.version, at offset -1: they have no place in the log. */
+  /** At most one voter set and one kraft.version. Their offset is -1, because they have no position in the log. */
   readonly control: ControlSummary;
   /** When its last batch was written, in Unix milliseconds. */
   readonly timestampMs: number;

@@ -36,7 +36,7 @@ export async function encodeSnapshot(
   return await runSteps(encode(image, parts, loop.clock.wallMs()), { loop, what: "metadata snapshot" });
 }
 
-/** Record batches between a header and a footer, one record a step. */
+/** Encodes a snapshot as record batches between a header and a footer, one record per step. */
 function* encode(
   image: MetadataImage,
   { records, control }: SnapshotParts,
@@ -80,7 +80,10 @@ export function imageOfSnapshot(
   return delta.apply({ offset, epoch: id.epoch, timestampMs: content.timestampMs }).image;
 }
 
-/** The newest snapshot of a log and its image, which is empty without one. Throws `DecodeError` when it is damaged. */
+/**
+ * Loads the newest snapshot of a log and its image. Without a snapshot, the image is empty. Throws `DecodeError` if the
+ * snapshot is damaged.
+ */
 export function loadNewestImage(
   clusterId: string,
   log: MetadataLog,

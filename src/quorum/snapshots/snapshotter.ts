@@ -1,6 +1,7 @@
 /**
- * Writes a snapshot of the image (KIP-630) when the log has grown enough since the last one, so that a restart reads
- * little and the start of the log can be removed. One at a time, in steps that do not block the event loop.
+ * Writes a snapshot of the image (KIP-630) when the log has grown enough since the last snapshot. A restart then reads
+ * little, and the start of the log can be removed. Snapshots are written one at a time, in steps that do not block the
+ * event loop.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -66,7 +67,7 @@ export class Snapshotter {
     }).finally(() => this.#isWriting = false);
   }
 
-  /** Keeps old snapshots for now when they cannot be deleted. */
+  /** Removes old snapshots. If they cannot be deleted, they are kept for now. */
   #removeOld(): Offset | null {
     try {
       return this.#options.log.removeOld();
@@ -82,8 +83,9 @@ export class Snapshotter {
     const id: OffsetAndEpoch = { offset: (image.offset + 1) as Offset, epoch: image.epoch };
     const content = { records: snapshotRecords(image), control: this.#controlRecords() };
     const bytes = await encodeSnapshot(image, platform, content);
-    // The next start does not recover the log below a snapshot. If that part were not durable, later records would
-    // follow a gap and be lost with it. A majority may have committed it before it is durable here.
+    // Flushes the log up to the snapshot first, because the next start does not recover the log below a snapshot. If
+    // that part were lost, later records would follow a gap and be lost too. Being committed is not enough: a majority
+    // may have committed the part before it is durable on this node.
     if (!await log.flushedTo(id.offset)) throw new Error(`the log is not durable up to ${id.offset}`);
     await platform.disk.writeFileAtomic(`${log.directory}/${snapshotName(id)}`, bytes);
     log.addSnapshot(id);

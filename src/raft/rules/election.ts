@@ -16,8 +16,8 @@ import { keyOf, sameReplica } from "../state/voters.ts";
 
 /** How long a replica lets another candidate go first, in milliseconds. */
 const YIELD_TO_CANDIDATE_MS = 80;
-/** How many elections in a row a replica starts without back-off because it knows that there is no leader. */
-const MAX_ELECTIONS_WITHOUT_BACKOFF = 8;
+/** How many elections in a row skip the election timeout when the replica knows that there is no leader. */
+const MAX_QUICK_ELECTIONS = 8;
 
 export function handleVoteRequest(replica: Replica, token: number, request: VoteRequest): void {
   const answer = (errorCode: number, voteGranted: boolean) =>
@@ -26,7 +26,8 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
     return answer(INVALID_REQUEST, false);
   }
-  // KIP-853: the sender addressed this node's former disk, which may have voted and is gone.
+  // KIP-853: the request is addressed to this node's former disk. That disk may have voted already, and its state is
+  // lost.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
     return answer(INVALID_VOTER_KEY, false);
   }
@@ -45,8 +46,8 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
 }
 
 /**
- * Two replicas that ask for pre-votes at the same time would both get them, become candidates, vote for themselves
- * and time out. So the one with the higher id lets the other one go first.
+ * If two replicas request pre-votes at the same time, both would get them, become candidates, vote for themselves and
+ * time out. So the replica with the higher id lets the other go first.
  */
 function giveWay(replica: Replica, other: ReplicaKey): void {
   const { state, nowMs } = replica;
@@ -56,8 +57,8 @@ function giveWay(replica: Replica, other: ReplicaKey): void {
 }
 
 /**
- * A pre-vote is no promise, so each replica without a live leader grants it (KIP-996). A replica that has fetched
- * from the leader in this epoch considers it alive until its fetch timeout.
+ * A pre-vote is not binding, so every replica without a live leader grants it (KIP-996). A replica that has fetched
+ * from the leader in this epoch considers the leader alive until the fetch timeout.
  */
 function grantsPreVote(replica: Replica): boolean {
   const state = replica.state;
@@ -112,13 +113,15 @@ function pollProspective(replica: Replica, state: ProspectiveState): boolean {
     return true;
   }
   if (state.tally.isLost || replica.nowMs >= state.electionDeadlineMs) {
-    // A majority refused or cannot be reached: this replica follows the known leader again, or waits.
+    // A majority rejected the request or is unreachable. This replica follows the known leader again, or waits if there
+    // is none.
     if (replica.leaderId !== NO_NODE) {
       becomeFollower(replica, replica.epoch, { id: replica.leaderId, endpoints: replica.leaderEndpoints });
     } else {
-      // The other replicas may learn a little later that the leader of this epoch has resigned.
+      // If the leader of this epoch has resigned, retries after a short back-off instead of a full election timeout.
+      // The other replicas may just not know of the resignation yet.
       const isEnded = replica.endedEpoch === replica.epoch &&
-        replica.lostElections++ < MAX_ELECTIONS_WITHOUT_BACKOFF;
+        replica.lostElections++ < MAX_QUICK_ELECTIONS;
       const waitMs = isEnded ? electionBackoffMs(replica) : replica.randomElectionTimeoutMs();
       becomeUnattached(replica, replica.epoch, replica.nowMs + waitMs);
     }

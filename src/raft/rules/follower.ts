@@ -22,8 +22,8 @@ import { pollUpkeep } from "./voter_upkeep.ts";
 import { sameReplica } from "../state/voters.ts";
 
 /**
- * Applies a message's information about the leader of this epoch or a newer one. Returns false when this replica's role
- * has changed; the role that sent the request must then not handle the rest of the response.
+ * Applies the leader information from a message of this epoch or a newer epoch. Returns false if this replica's role
+ * has changed. The caller must then ignore the rest of the response, which was meant for the old role.
  */
 export function observeLeader(replica: Replica, info: Omit<LeaderInfo, "errorCode">): boolean {
   const leader = { id: info.leaderId, endpoints: info.leaderEndpoints };
@@ -60,7 +60,8 @@ export function handleBeginQuorumEpoch(
 }
 
 /**
- * The leader resigns: the first replica in its list starts an election at once, the others a little later (KIP-595).
+ * Handles the leader's resignation. The first replica in the leader's list of successors starts an election at once,
+ * the others a little later (KIP-595).
  */
 export function handleEndQuorumEpoch(replica: Replica, token: number, request: EndQuorumEpochRequest): void {
   const answer = (errorCode: number) =>
@@ -131,21 +132,23 @@ function continues(replica: Replica, records: FetchedRecords): boolean {
 
 function handleFetchError(replica: Replica, sent: Outstanding, response: LeaderInfo): void {
   if (response.errorCode === NOT_LEADER_OR_FOLLOWER && sent.to === replica.leaderId) {
-    // The leader has left this epoch itself: no need to wait for the fetch timeout.
+    // The leader itself reports that it no longer leads this epoch, so there is no need to wait for the fetch timeout.
     return leaderIsGone(replica);
   }
   replica.peers.backOff(sent.to, replica.nowMs);
 }
 
-/** How long followers of a lost leader wait for each other to notice the loss, in milliseconds. */
+/**
+ * How long a follower waits after losing its leader, so that the other followers notice the loss too, in milliseconds.
+ */
 const LOSS_NOTICE_MS = 10;
-/** How much later each further follower starts its election, in milliseconds. */
+/** The delay between the election starts of successive followers, in milliseconds. */
 const ELECTION_STAGGER_MS = 40;
 
 /**
- * The leader's process seems to be gone. A voter soon requests pre-votes, and meanwhile grants pre-votes to others
- * (KIP-996); if most voters still reach the leader, nothing changes. Voters start in the order of their ids, so that
- * one wins before the next one starts. An observer asks other nodes for the new leader.
+ * Reacts when the leader's process seems to be gone. A voter soon requests pre-votes, and meanwhile grants pre-votes to
+ * others (KIP-996). If most voters still reach the leader, nothing changes. Voters start in the order of their ids, so
+ * that one wins before the next starts. An observer queries other nodes for the new leader.
  */
 export function doubtLeader(replica: Replica, state: FollowerState): void {
   const { config, nowMs } = replica;
@@ -212,28 +215,33 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
 }
 
 /**
- * A leader that other nodes cannot reach either counts as lost after no response for this multiple of the maximum fetch
- * wait.
+ * If other nodes cannot reach the leader either, the leader counts as lost after a silence of this factor times the
+ * maximum fetch wait.
  */
 const SILENCE_FACTOR = 1.5;
 /** The delay between a failed pre-vote against such an unreachable leader and the next pre-vote, in milliseconds. */
 const PREVOTE_RETRY_MS = 100;
 
-/** The longest silence of a healthy leader or follower, not counting short pauses of its process. */
+/**
+ * The longest time that a healthy leader or follower goes without a message. Short pauses of its process are not
+ * included.
+ */
 export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
   return fetchMaxWaitMs * SILENCE_FACTOR;
 }
 
 /**
- * When a leader that most other nodes cannot reach counts as lost. It must also be silent on its own connection, so
- * that a firewall that only blocks gossip does not remove a leader.
+ * The time at which the leader counts as lost, if most other nodes cannot reach it. The leader must also be silent on
+ * its connection to this replica. Otherwise a firewall that blocks only gossip would remove a leader.
  */
 function silentLeaderMs(replica: Replica): number {
   if (!replica.unreachable.has(replica.leaderId)) return Infinity;
   return Math.max(replica.leaderHeardMs + silenceMs(replica.config), replica.nextDoubtMs);
 }
 
-/** Fetches when it may, and asks for pre-votes when the leader is silent; true when the role has changed. */
+/**
+ * Sends a fetch when possible, and requests pre-votes if the leader is silent. Returns true if the role has changed.
+ */
 export function pollFollower(replica: Replica, state: FollowerState): boolean {
   if (replica.nowMs >= state.fetchDeadlineMs) {
     if (replica.canStand && replica.shutdownDeadlineMs === null) becomeProspective(replica);
@@ -261,13 +269,16 @@ export function pollFollower(replica: Replica, state: FollowerState): boolean {
   return false;
 }
 
-/** A fetch offset promises that everything below it is durable here, so a follower fetches only after the flush. */
+/**
+ * A follower fetches only after its log is flushed, because the fetch offset tells the leader that everything below it
+ * is durable.
+ */
 function isFlushed(replica: Replica): boolean {
   return replica.log.flushedOffset === replica.log.logEndOffset && replica.pending === null;
 }
 
 /**
- * Asks a random voter or bootstrap server for the leader, preferring those that did not fail last time. Every
+ * Queries a random voter or bootstrap server for the leader, preferring nodes whose last request did not fail. Every
  * response names the leader.
  */
 export function pollLeaderSearch(replica: Replica): void {
@@ -283,14 +294,14 @@ export function pollLeaderSearch(replica: Replica): void {
 }
 
 /**
- * Until when the search waits for the node that was asked. An observer soon asks the next node. A voter waits longer,
- * because it cannot send a vote request to a node whose response is still pending.
+ * The time until which the leader search waits for a node's response. An observer soon moves on to the next node. A
+ * voter waits longer, because it cannot send a vote request to a node whose response is still pending.
  */
 function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
 }
 
-/** The nodes to ask for the leader next: none while one may still answer or is in back-off. */
+/** The nodes to query for the leader next. Empty while a node may still respond or is in back-off. */
 function searchTargets(
   replica: Replica,
 ): readonly { readonly id: NodeId; readonly endpoints: readonly Endpoint[] }[] {
@@ -298,7 +309,8 @@ function searchTargets(
   const others = otherVoters(replica);
   // A request to an unreachable voter would hold up the search until it times out.
   const reachable = others.filter(({ id }) => !unreachable.has(id));
-  // With no other node left, an observer also asks unreachable nodes: it may not know yet that they are back.
+  // If no other node is left, an observer also queries unreachable nodes, because they may be back without its
+  // knowledge.
   const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
   return [
     ...(isHopeful ? reachable : others),
@@ -332,7 +344,7 @@ export function followerDeadlineMs(replica: Replica): number {
   }
   if (state.role !== "unattached" || !isFlushed(replica)) return Infinity;
   const { peers, searchAtMs, serverIds } = replica;
-  // If the nodes that are asked now do not respond, an observer tries all others.
+  // If the nodes that are being queried do not respond, an observer tries all other nodes.
   const ids = [...otherVoters(replica).map(({ id }) => id), ...serverIds];
   const firstReadyMs = Math.min(...ids.map((id) => peers.readyAtMs(id)));
   return Math.max(

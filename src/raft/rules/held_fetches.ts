@@ -1,7 +1,7 @@
 /**
  * Fetches that wait at the leader for records, a truncation, a snapshot, a newer high watermark (KIP-1166) or their
- * timeout. A hundred brokers wait here most of the time, so the leader checks all of them only after a change that
- * concerns all.
+ * timeout. A hundred brokers may wait here most of the time. So the leader checks all held fetches only after a change
+ * that affects all of them.
  */
 
 import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";

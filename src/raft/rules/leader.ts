@@ -24,7 +24,10 @@ import { keyOf, majorityOf } from "../state/voters.ts";
 /** How long DescribeQuorum shows an observer that no longer fetches. */
 const OBSERVER_SESSION_MS = 300_000;
 
-/** The error of a request that only the leader of `epoch` can serve; 0 when there is none. */
+/**
+ * Validates a request that only the leader of `epoch` can serve. Returns the error code, or 0 if this replica can serve
+ * it.
+ */
 function leaderOnlyError(replica: Replica, epoch: LeaderEpoch): number {
   if (replica.isClosed) return BROKER_NOT_AVAILABLE;
   if (epoch < replica.epoch) return FENCED_LEADER_EPOCH;
@@ -32,7 +35,7 @@ function leaderOnlyError(replica: Replica, epoch: LeaderEpoch): number {
   return replica.state.role === "leader" ? NONE : NOT_LEADER_OR_FOLLOWER;
 }
 
-/** Records the replica's position. The poll after it answers the fetch or lets it wait. */
+/** Records the replica's position. The following poll either responds to the fetch or keeps it waiting. */
 export function handleFetchRequest(replica: Replica, token: number, request: FetchRequest): void {
   const leader = replica.state;
   const errorCode = leaderOnlyError(replica, request.currentLeaderEpoch);
@@ -46,8 +49,8 @@ export function handleFetchRequest(replica: Replica, token: number, request: Fet
 }
 
 /**
- * The fetch offset tells how much of the replica's log is durable and equal to this one. Only a valid position
- * counts.
+ * The fetch offset shows how much of the replica's log is durable and matches the leader's log. An invalid position is
+ * ignored.
  */
 function recordFetch(replica: Replica, leader: LeaderState, request: FetchRequest): void {
   const progress = progressOf(replica, leader, request.replicaKey);
@@ -70,7 +73,7 @@ function recordContact(replica: Replica, leader: LeaderState, progress: Progress
   leader.announceAtMs.set(progress.key.id, replica.nowMs + announceIntervalMs(replica));
 }
 
-/** A replica that loads a snapshot is alive, although it does not fetch. */
+/** A FetchSnapshot request also shows that the replica is alive, although it sends no Fetch requests meanwhile. */
 export function handleFetchSnapshotRequest(
   replica: Replica,
   token: number,
@@ -106,14 +109,15 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
 }
 
 /**
- * An offset that is durable on a majority of the voters is committed, once it lies in this epoch: earlier epochs cannot
- * be committed by counting replicas (Raft section 5.4.2, figure 8). The leader counts with its flushed offset, and not
- * at all if it is not a voter (KIP-853).
+ * Commits an offset once it is durable on a majority of the voters and belongs to this epoch. Earlier epochs cannot be
+ * committed by counting replicas (Raft section 5.4.2, figure 8). The leader counts with its flushed offset, or not at
+ * all if it is not a voter (KIP-853).
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
   const { others, isVoting } = voterProgress(replica, leader);
   const areNamed = replica.voters.kraftVersion.version > 0;
-  // A voter without a known directory id may come back with an empty disk and vote as if it had everything.
+  // A voter without a known directory id does not count. It could come back with an empty disk and vote as if it had
+  // all records.
   const ends = others.map(({ voter, progress }) =>
     areNamed && voter.directoryId === ZERO_UUID ? offset(-1) : progress.logEndOffset
   );
@@ -127,7 +131,10 @@ function advanceCommit(replica: Replica, leader: LeaderState): void {
   replica.emit({ type: "leaderReady", leaderEpoch: replica.epoch });
 }
 
-/** When this leader last heard from a majority of the voters, itself included; Infinity when it is a majority alone. */
+/**
+ * The last time by which a majority of the voters, including this leader, had contacted it. Infinity if the leader
+ * alone is a majority.
+ */
 export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
   const { others, isVoting } = voterProgress(replica, leader);
   const needed = majorityOf(others.length + (isVoting ? 1 : 0)) - (isVoting ? 1 : 0);

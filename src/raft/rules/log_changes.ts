@@ -1,4 +1,4 @@
-/** Changes to the log: raft asks its driver for them, and the driver reports the result. */
+/** Changes to the log: raft requests them from its driver, and the driver reports the result. */
 
 import { assert } from "../../core/assert.ts";
 import { offset } from "../../core/ids.ts";
@@ -9,7 +9,7 @@ import { reindexProgress } from "../state/progress.ts";
 import type { Replica } from "../state/replica.ts";
 import { becomeResigned } from "./transitions.ts";
 
-/** Asks for the append of a proposal if this replica leads the epoch that it was made for. */
+/** Requests the append of a proposal, if this replica leads the epoch for which the proposal was made. */
 export function propose(replica: Replica, event: EventOf<"propose">): void {
   assert(event.recordCount > 0, "a proposal has records");
   if (replica.state.role !== "leader" || event.leaderEpoch !== replica.epoch) {
@@ -49,7 +49,8 @@ export function handleLogReport(
     if (pending.highWatermark >= 0) followHighWatermark(replica, pending.highWatermark);
   } else if (event.type === "appendFailed") {
     assert(pending?.kind === "append", "no append was asked for");
-    // A leader cannot commit without its own control records. A follower just fetches again.
+    // A leader resigns if its control records cannot be appended, because it cannot commit without them. A follower
+    // just fetches again.
     if (pending.source === "control" && replica.state.role === "leader") becomeResigned(replica);
     if (pending.source === "fetched") replica.peers.backOff(replica.leaderId, replica.nowMs);
   } else {

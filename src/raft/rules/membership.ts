@@ -1,7 +1,7 @@
 /**
- * Changes the voter set, one voter at a time (KIP-853, Raft thesis section 4.1). A new set is in force as soon as it
- * is in the log. The next change waits until it is committed, and the first change of an epoch until the leader has
- * committed a record of that epoch. Otherwise two majorities without a common voter could form.
+ * Changes the voter set, one voter at a time (KIP-853, Raft thesis section 4.1). A new set takes effect as soon as it
+ * is in the log. The next change waits until that set is committed. The first change of an epoch waits until the leader
+ * has committed a record of that epoch. Without these rules, two majorities without a common voter could form.
  */
 
 import { present } from "../../core/assert.ts";
@@ -98,8 +98,8 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
 }
 
 /**
- * A node that lost its disk asks to remove its old entry (KIP-1186). If the old entry still fetches, two nodes have the
- * same id, and they must not keep removing each other.
+ * A node that lost its disk requests the removal of its old entry (KIP-1186). The request is rejected if the old entry
+ * still fetches. In that case two nodes have the same id, and they would keep removing each other.
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
@@ -136,14 +136,14 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
 }
 
 /**
- * Writes the directory ids of a fixed list of voters into the log before the leader commits anything else. A voter
- * without a directory id could come back with an empty disk and vote as if it had all records. Voters that have not
- * fetched yet are added later and do not count for commits until then. True when this is done or not needed.
+ * Writes the directory ids of a static voter list into the log before the leader commits anything else. A voter without
+ * a directory id could come back with an empty disk and vote as if it had all records. Voters that have not fetched yet
+ * get their ids later, and do not count for commits until then. Returns true if this is done or not needed.
  */
 export function pollNames(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;
   if (config.namesVoters !== true) return true;
-  // In a new cluster each leader has written one record only, its LeaderChange.
+  // A cluster is new if each leader so far has written only one record, its LeaderChange.
   const isNew = log.logStartOffset === 0 && log.logEndOffset === log.epochStarts.length;
   if (voters.kraftVersion.version > 0 || voters.voters.length === 1 || !isNew) {
     return voters.latest.offset < replica.highWatermark;
@@ -235,7 +235,7 @@ function appendChange(replica: Replica, leader: LeaderState, change: VoterChange
   change.offset = replica.log.logEndOffset;
   if (voter === null) return appendNames(replica, leader);
   if (replica.voters.kraftVersion.version < 1) {
-    // kraft.version 0 has no VotersRecord: new endpoints last as long as this leader.
+    // kraft.version 0 has no VotersRecord, so new endpoints are kept only in memory, for as long as this leader leads.
     replica.voters.replaceInMemory(voter);
     replica.emit({ type: "votersChanged", voters: replica.voters.voters });
     return finish(replica, leader, [NONE, ""]);

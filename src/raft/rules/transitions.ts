@@ -44,7 +44,7 @@ function moveToEpoch(replica: Replica, epoch: LeaderEpoch): void {
   replica.leaderEndpoints = [];
 }
 
-/** The running election timer stays: a higher epoch alone is no reason to wait longer (Raft section 5.2). */
+/** Keeps the running election deadline, because a higher epoch alone must not reset the timer (Raft section 5.2). */
 function runningElectionDeadlineMs(replica: Replica): number {
   if (!replica.canStand) return Infinity;
   const state = replica.state;
@@ -116,7 +116,7 @@ function newTally(replica: Replica): VoteTally {
   return tally;
 }
 
-/** Asks for pre-votes; the epoch and what is known of its leader stay (KIP-996). */
+/** Starts requesting pre-votes. The epoch and its known leader stay unchanged (KIP-996). */
 export function becomeProspective(replica: Replica): void {
   const tally = newTally(replica);
   const electionDeadlineMs = replica.nowMs + replica.randomElectionTimeoutMs();
@@ -133,7 +133,7 @@ export function becomeCandidate(replica: Replica): void {
   enter(replica, { role: "candidate", tally, electionDeadlineMs, isLost: false });
 }
 
-/** Won: leads the epoch and opens it with a LeaderChange record (KIP-595). */
+/** After a won election, becomes the leader and opens the epoch with a LeaderChange record (KIP-595). */
 export function becomeLeader(replica: Replica): void {
   const candidate = replica.state;
   assert(candidate.role === "candidate" && candidate.tally.isWon, "only the winner of an election leads");
@@ -165,7 +165,7 @@ function appendEpochStart(replica: Replica, grantingVoters: readonly ReplicaKey[
     grantingVoters,
   }];
   const { version } = replica.voters.kraftVersion;
-  // A snapshot that ends at 0 is what Kafka's format step leaves behind, and followers never fetch it.
+  // A snapshot that ends at offset 0 does not count. Kafka's format step writes it, and followers never fetch it.
   const isKnownToAll = replica.voters.latest.offset >= 0 || (replica.log.latestSnapshot?.offset ?? 0) > 0;
   if (version > 0 && !isKnownToAll) {
     records.push({ type: "kraftVersion", kraftVersion: version }, { type: "voters", voters });

@@ -1,6 +1,6 @@
 /**
- * Keeps this replica's entry in the voter set up to date (KIP-853, KIP-1186): changed endpoints and versions and,
- * with `autoJoin`, joining the set, also in place of the same node with a lost disk.
+ * Keeps this replica's entry in the voter set up to date (KIP-853, KIP-1186). It reports changed endpoints and
+ * versions. With `autoJoin` it also joins the set, and replaces the node's old entry after a lost disk.
  */
 
 import type { RaftRequest } from "../messages.ts";
@@ -59,14 +59,15 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
 }
 
 /**
- * Sends the request a few times in each fetch timeout, because the leader refuses it while another voter joins. The
- * response does not matter: the voter set in the fetched records shows whether to ask again.
+ * Sends the request a few times per fetch timeout, because the leader rejects it while another voter is joining. The
+ * response is ignored: the voter set in the fetched records shows whether to retry.
  */
 export function pollUpkeep(replica: Replica, state: FollowerState): void {
   if (!state.hasFetched || replica.nowMs < state.upkeepAtMs) return;
   const request = upkeepRequest(replica, state);
   const { config: { autoJoin, canBeVoter, fetchTimeoutMs }, localKey, voters } = replica;
-  // Until all controllers vote, a new cluster survives fewer failures than it could.
+  // A controller that wants to become a voter retries more often. Until all controllers vote, a new cluster tolerates
+  // fewer failures than it could.
   const wantsVote = autoJoin === true && canBeVoter && voters.voter(localKey.id) === undefined;
   state.upkeepAtMs = replica.nowMs + fetchTimeoutMs / (wantsVote ? 20 : 4);
   if (request === null) return;

@@ -35,7 +35,7 @@ export class LogState {
     this.#committed = summary.committed ?? null;
   }
 
-  /** The end of the committed records that this log has lost and not yet fetched again; null when it has them all. */
+  /** The end of the committed records that this log has lost and not yet fetched again; null if none are missing. */
   get lostEnd(): OffsetAndEpoch | null {
     return this.#committed !== null && this.#committed.offset > this.logEndOffset ? this.#committed : null;
   }
@@ -159,8 +159,9 @@ export class LogState {
   }
 
   /**
-   * Raft section 5.4.1: a log is at least as up to date as this one if its last epoch is later, or the same and it is
-   * not shorter. Committed records that this log has lost still count, so the candidate must have them.
+   * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1). It is if its last epoch is
+   * later, or if the epochs are equal and it is not shorter. Committed records that this log has lost still count, so
+   * the candidate must have them.
    */
   isUpToDate(candidate: OffsetAndEpoch): boolean {
     const { epoch, offset } = this.lostEnd ?? this.end;

@@ -33,21 +33,21 @@ export class Peers {
     return peer === undefined || (peer.outstanding === null && peer.retryAtMs <= nowMs);
   }
 
-  /** When the next request can go to `id` if it does not respond. */
+  /** The time at which the next request may be sent to `id` if no response arrives. */
   readyAtMs(id: NodeId): number {
     const peer = this.#peers.get(id);
     if (peer === undefined) return 0;
     return peer.outstanding === null ? peer.retryAtMs : peer.outstanding.deadlineMs;
   }
 
-  /** Whether the last request to `id` failed, or a search no longer waits for its response. */
+  /** Whether the last request to `id` failed, or the leader search has stopped waiting for its response. */
   hasFailed(id: NodeId, nowMs: number): boolean {
     const peer = this.#peers.get(id);
     if (peer === undefined) return false;
     return peer.failures > 0 || (peer.outstanding !== null && this.heldUntilMs(id) <= nowMs);
   }
 
-  /** Until when a search waits for `id`. Short, because its process may hang. */
+  /** The time until which the leader search waits for `id`. The wait is short, because the peer's process may hang. */
   heldUntilMs(id: NodeId): number {
     const outstanding = this.#peers.get(id)?.outstanding ?? null;
     if (outstanding === null) return this.readyAtMs(id);

@@ -7,13 +7,16 @@ import type { QuorumDescription, ReplicaKey, ReplicaProgress, Voter, VotersAt } 
 import { keyOf, keyText, sameReplica } from "./voters.ts";
 
 export interface Progress {
-  /** The voter's key if the replica is a voter: a static voter set has no directory ids. */
+  /**
+   * For a voter, its key from the voter set. That may differ from the reported key, because a static voter set has no
+   * directory ids.
+   */
   key: ReplicaKey;
   /** The replica's key as it sends it. */
   reportedKey: ReplicaKey;
   /** -1 when unknown. */
   logEndOffset: Offset;
-  /** The replica's own high watermark at its last fetch (KIP-1166); -1 when it did not say. */
+  /** The replica's own high watermark at its last fetch (KIP-1166); -1 if the fetch did not report it. */
   highWatermark: Offset;
   /** -1: has not fetched in this epoch. */
   lastFetchMs: number;
@@ -69,8 +72,7 @@ export function voterProgress(replica: Replica, leader: LeaderState): VoterProgr
 }
 
 /**
- * Moves the progress of each replica to its key in a new voter set, which may have directory ids that the old one did
- * not have.
+ * Re-keys the progress of each replica for a new voter set. The new set may have directory ids that the old set lacked.
  */
 export function reindexProgress(replica: Replica, leader: LeaderState): void {
   const all = [...leader.replicas.values()];

@@ -30,15 +30,18 @@ export class Replica {
   /** When a running shutdown must be over; null: none is running. */
   shutdownDeadlineMs: number | null = null;
   isClosed = false;
-  /** Whether it has been a voter since its start. */
+  /** Whether this replica has been a voter at any time since its start. */
   hasJoined = false;
   /** Elections in a row that this replica has lost. */
   lostElections = 0;
   /** The newest epoch whose leader has resigned: a node that still reports this leader is out of date. */
   endedEpoch: LeaderEpoch = NO_EPOCH;
-  /** How many leaders in a row were gone before they answered. */
+  /** How many consecutive leaders were lost before they sent a response. */
   lostLeaders = 0;
-  /** When to start asking other nodes for the leader: they need a moment to find it themselves. */
+  /**
+   * The time at which to start querying other nodes for the leader. The delay gives them time to find the leader
+   * themselves.
+   */
   searchAtMs = 0;
 
   /** Nodes besides the voters that may know the leader. */
@@ -107,23 +110,23 @@ export class Replica {
   }
 
   /**
-   * Emits a write of `quorum-state` before all later effects (Raft section 5.1: a server answers only after its term
-   * and vote are on stable storage). Of several writes in a row only the last one is kept, so a single node syncs
-   * once when it starts.
+   * Emits a write of `quorum-state` before all later effects (Raft section 5.1: a server responds only after its term
+   * and vote are on stable storage). Consecutive writes are merged into the last one, so a single node syncs only once
+   * at startup.
    */
   persist(): void {
     const state = { leaderId: this.leaderId, leaderEpoch: this.epoch, votedKey: this.votedKey };
     const text = quorumStateText(state);
     if (text === this.#persisted) return;
-    // The loss of a leader need not be durable: after a restart this replica would follow it, notice the loss, and
-    // continue.
+    // Skips the write if only the leader was lost. After a restart this replica would follow the old leader, notice the
+    // loss again, and continue.
     if (state.leaderId === NO_NODE && voteText(state) === this.#persistedVote) return;
     this.#persisted = text;
     this.#persistedVote = voteText(state);
     let first = this.effects.length;
     while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
-    // The driver was never notified of that leader.
+    // A `leaderChanged` effect was dropped, so the driver was never notified of that leader.
     if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
     this.emit({ type: "persist", state });
   }
@@ -171,7 +174,8 @@ export class Replica {
     if (to <= this.highWatermark) return false;
     assert(to <= this.log.logEndOffset, () => `the high watermark ${to} is within the log`);
     this.highWatermark = to;
-    // One step may commit both the addition and the removal of this replica.
+    // Checks all voter sets in the range, because one step may commit both the addition and the removal of this
+    // replica.
     if (this.voters.hadBetween(this.#firstEndOffset, to, this.localKey)) this.hasJoined = true;
     this.voters.trimBelow(to);
     this.emit({ type: "highWatermark", offset: to });
@@ -207,7 +211,7 @@ export class Replica {
   }
 }
 
-/** Whether an effect concerns only this process, so that a later one of its kind replaces it. */
+/** Whether an effect concerns only this process. A later effect of the same kind may replace such an effect. */
 function isPrivate(effect: Effect): boolean {
   return effect.type === "persist" || effect.type === "leaderChanged";
 }

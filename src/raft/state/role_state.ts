@@ -13,19 +13,25 @@ export interface UnattachedState {
   electionDeadlineMs: number;
 }
 
-/** Asks whether it would win an election (KIP-996). The epoch and the leader stay as they were. */
+/**
+ * The replica requests pre-votes to learn whether it would win an election (KIP-996). Its epoch and leader stay
+ * unchanged.
+ */
 export interface ProspectiveState {
   readonly role: "prospective";
   readonly tally: VoteTally;
   readonly electionDeadlineMs: number;
-  /** The earliest time of its own election: later while it lets another candidate go first. */
+  /**
+   * The earliest time at which this replica starts its own election. It is postponed while another candidate may go
+   * first.
+   */
   standsAtMs: number;
 }
 
 export interface CandidateState {
   readonly role: "candidate";
   readonly tally: VoteTally;
-  /** When the election times out; earlier once it is lost. */
+  /** The time at which the election times out. It is moved earlier once the election is lost. */
   electionDeadlineMs: number;
   isLost: boolean;
 }
@@ -40,7 +46,10 @@ export interface FollowerState {
   readonly role: "follower";
   /** When the leader counts as lost. */
   fetchDeadlineMs: number;
-  /** Whether the leader has answered a fetch in this epoch. It is alive then, and pre-votes are refused. */
+  /**
+   * Whether the leader has responded to a fetch in this epoch. If so, the leader counts as alive, and pre-votes are
+   * rejected.
+   */
   hasFetched: boolean;
   /** The leader's last known high watermark; -1 when unknown. */
   leaderHighWatermark: Offset;
@@ -80,7 +89,7 @@ export interface LeaderState {
   change: VoterChange | null;
 }
 
-/** Was the leader of this epoch and tells the voters that it resigned. It never leads this epoch again. */
+/** The replica led this epoch and now notifies the voters of its resignation. It never leads this epoch again. */
 export interface ResignedState {
   readonly role: "resigned";
   readonly deadlineMs: number;

@@ -11,7 +11,10 @@ export function sameReplica(left: ReplicaKey, right: ReplicaKey): boolean {
   return left.directoryId === ZERO_UUID || right.directoryId === ZERO_UUID;
 }
 
-/** Whether an entry names exactly this replica. An entry without a directory id may mean the node's former disk. */
+/**
+ * Whether an entry names exactly this replica. An entry without a directory id does not, because it may refer to the
+ * node's former disk.
+ */
 export function isNamedBy(entry: ReplicaKey, key: ReplicaKey): boolean {
   return entry.id === key.id && entry.directoryId === key.directoryId;
 }
@@ -21,7 +24,7 @@ export function keyOf(key: ReplicaKey): ReplicaKey {
   return { id: key.id, directoryId: key.directoryId };
 }
 
-/** Text for maps: a replica is its id and its directory. */
+/** A string key for maps, made of a replica's node id and directory id. */
 export function keyText(key: ReplicaKey): string {
   return `${key.id}/${key.directoryId}`;
 }
@@ -31,7 +34,10 @@ export function majorityOf(voterCount: number): number {
   return Math.floor(voterCount / 2) + 1;
 }
 
-/** The voter sets and versions in the log, newest last, to return to an earlier one when the log is truncated. */
+/**
+ * The voter sets and versions in the log, newest last. Earlier ones are kept so that they can be restored when the log
+ * is truncated.
+ */
 export class VoterHistory {
   #sets: VotersAt[];
   #versions: KRaftVersionAt[];
@@ -63,8 +69,9 @@ export class VoterHistory {
   }
 
   /**
-   * Whether the replica is in the current set, or in the one before while the change may be uncommitted. Raft thesis
-   * section 4.2.2: a voter that is being removed may have the only log that can win, so it can still be a candidate.
+   * Whether the replica is in the current voter set, or in the previous set while the change may be uncommitted. A
+   * voter that is being removed can still be a candidate, because it may have the only log that can win (Raft thesis
+   * section 4.2.2).
    */
   mayNeed(key: ReplicaKey): boolean {
     return this.#sets.some(({ voters }) => voters.some((voter) => sameReplica(voter, key)));

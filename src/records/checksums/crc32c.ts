@@ -41,7 +41,7 @@ export function extendCrc32c(crc: number, bytes: Uint8Array, from = 0, to: numbe
   return ~update(~crc, bytes, from, to) >>> 0;
 }
 
-/** Takes the inverted checksum so far and gives the one that includes the range. */
+/** Adds a range of bytes to a running checksum. Both `start` and the result are inverted. */
 type Update = (start: number, bytes: Uint8Array, from: number, to: number) => number;
 
 /** Slicing by eight. Exported for tests. */
@@ -62,8 +62,8 @@ export const updateByTables: Update = (start, bytes, from, to) => {
 let bytesByTables = 0;
 
 /**
- * Loading the module takes milliseconds, which a cold start cannot spare, so it is loaded only after enough long
- * inputs. If loading fails, the tables are used permanently.
+ * The WebAssembly module is loaded only after enough long inputs, because loading takes milliseconds and would slow a
+ * cold start. If loading fails, the tables are used permanently.
  */
 let updateLong: Update = (start, bytes, from, to) => {
   bytesByTables += to - from;

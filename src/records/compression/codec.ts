@@ -1,4 +1,4 @@
-/** The compression types of record batches (KIP-110 for zstd) under one pair of functions. */
+/** One pair of functions, compress and decompress, for all compression types of record batches (KIP-110 for zstd). */
 
 import { assert } from "../../core/assert.ts";
 import { bomb, DecompressError } from "./errors.ts";
@@ -65,8 +65,8 @@ export const AT_ONCE_BYTES = 4 * 1024 * 1024;
 const LEFT_TO_COLLECTOR_BYTES = 1024 * 1024;
 
 /**
- * Frees the output that {@link decompress} produced from `source`, if it is large: otherwise many megabytes would stay
- * allocated too long.
+ * Frees a large output that {@link decompress} produced from `source`. Otherwise many megabytes would stay allocated
+ * for too long.
  */
 export function discard(output: Uint8Array, source: Uint8Array): void {
   const { buffer } = output;

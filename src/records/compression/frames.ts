@@ -6,7 +6,10 @@ import { uint32At } from "./little_endian.ts";
 /** Sixteen magics, 0x184d2a50 to 0x184d2a5f, begin a frame that readers skip. */
 const SKIPPABLE_MAGIC = 0x184d2a5;
 
-/** Throws DecompressError unless `length` bytes follow at `at`; `what` is the part of the format that they hold. */
+/**
+ * Throws DecompressError unless `length` bytes are available at `at`. `what` names the part of the format that these
+ * bytes hold.
+ */
 export function need(codec: string, bytes: Uint8Array, at: number, length: number, what: string): void {
   if (length > bytes.length - at) throw corrupt(codec, `${what} is truncated`);
 }

@@ -1,4 +1,4 @@
-/** gzip with node:zlib. Several members in a row are one output, as in Java. */
+/** gzip with node:zlib. Concatenated gzip members decompress to one output, as in Java. */
 
 import * as zlib from "node:zlib";
 import type { Loop } from "../../core/work/runner.ts";

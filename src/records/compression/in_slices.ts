@@ -15,7 +15,10 @@ import { Output } from "./output.ts";
 import { snappyCompressSteps, snappySteps } from "./lz/snappy.ts";
 import { zstdCompressInSlices, zstdDecompressInSlices } from "./zstd.ts";
 
-/** In a simulation no time passes during compression, and other threads would make it unrepeatable. */
+/**
+ * A simulation compresses synchronously. No simulated time passes during compression, and other threads would make runs
+ * unrepeatable.
+ */
 function isSimulated({ loop }: Work): boolean {
   return loop.timers.work !== undefined;
 }
@@ -27,7 +30,8 @@ export async function decompressInSlices(
   { maxOutputBytes, ...work }: Work & { readonly maxOutputBytes: number },
 ): Promise<Uint8Array> {
   if (codec === "none" || isSimulated(work)) return decompress(codec, bytes, maxOutputBytes);
-  // Allocated but untouched memory costs nothing, while growing would copy many megabytes in one turn.
+  // Allocates the maximum size up front. Untouched memory costs nothing, while growing the buffer would copy many
+  // megabytes in one turn.
   const output = new Output(codec, maxOutputBytes, maxOutputBytes);
   switch (codec) {
     case "gzip":
@@ -45,7 +49,9 @@ export async function decompressInSlices(
   return output.buffer.subarray(0, output.length);
 }
 
-/** {@link decompress} at once for a small payload; otherwise a promise, and it runs in steps. */
+/**
+ * Runs {@link decompress} synchronously for a small payload. For a large payload, works in steps and returns a promise.
+ */
 export function decompressPayload(
   codec: CompressionName,
   bytes: Uint8Array,
@@ -61,7 +67,9 @@ export function decompressPayload(
   }
 }
 
-/** {@link compress} at once for a small payload; otherwise a promise, and it runs in steps. */
+/**
+ * Runs {@link compress} synchronously for a small payload. For a large payload, works in steps and returns a promise.
+ */
 export function compressPayload(
   codec: CompressionName,
   bytes: Uint8Array,
@@ -82,7 +90,7 @@ export async function compressInSlices(
   if (codec === "snappy") return await runSteps(snappyCompressSteps(bytes), work);
   const usedLevel = checkedLevel(codec, level);
   if (codec === "lz4") return await runSteps(lz4CompressSteps(bytes), work);
-  // Incompressible data grows by far less.
+  // A safe upper bound: even incompressible data grows by far less.
   const mostBytes = bytes.length + (bytes.length >>> 6) + 1024;
   const to = { output: new Output(codec, mostBytes, mostBytes), loop: work.loop };
   await (codec === "gzip" ? gzipCompressInSlices : zstdCompressInSlices)(bytes, usedLevel, to);

@@ -5,7 +5,9 @@ export function uint32At(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }
 
-/** The unsigned 64-bit number at `at`, inexact beyond 2^53-1: enough to compare it with a limit. */
+/**
+ * The unsigned 64-bit number at `at`. It is inexact beyond 2^53-1, which is good enough for comparing it with a limit.
+ */
 export function uint64At(bytes: Uint8Array, at: number): number {
   return uint32At(bytes, at) + uint32At(bytes, at + 4) * 4294967296;
 }

@@ -11,21 +11,21 @@ import { bomb, corrupt, DecompressError } from "./errors.ts";
 import type { Output } from "./output.ts";
 
 /**
- * The size of a stream's input and output chunks. Touching much more memory for the first time can take a
- * millisecond.
+ * The size of a stream's input and output chunks. It is kept small, because touching much more memory for the first
+ * time can take a millisecond.
  */
 const STREAM_CHUNK_BYTES = 256 * 1024;
 export const IN_PIECES = { chunkSize: STREAM_CHUNK_BYTES };
 
 /**
- * node:zlib accepts limits from 1 up to the maximum buffer size, which differs by runtime but is never below this
- * value.
+ * The highest output limit passed to node:zlib. It accepts limits from 1 up to the maximum buffer size, which differs
+ * by runtime but is never below this value.
  */
 const MAX_BUFFER_BYTES = 0x7fffffff;
 
 /**
- * Runs a decompressor of node:zlib. `run` gets the limit to give as `maxOutputLength`. Throws DecompressError where
- * node:zlib throws.
+ * Runs a decompressor of node:zlib. `run` receives the limit to pass as `maxOutputLength`. Errors of node:zlib are
+ * thrown as DecompressError.
  */
 export function runZlib(
   codec: string,

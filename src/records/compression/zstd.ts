@@ -188,7 +188,7 @@ export async function zstdCompressInSlices(
   await sendThrough(zlib.createZstdCompress(optionsFor(bytes, level)), bytes, to);
 }
 
-/** A frame that includes its content size tells its reader how much to allocate. */
+/** Writes the content size into the frame, so that readers know how much to allocate. */
 function optionsFor(
   bytes: Uint8Array,
   level: number,

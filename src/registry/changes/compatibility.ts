@@ -20,8 +20,8 @@ export interface Candidate extends Pick<StoredSchema, "subject" | "metadata"> {
 }
 
 /**
- * The reasons why `candidate` is not compatible with `versions`, the oldest first; empty when it is compatible. The
- * messages match those of Confluent's registry.
+ * The reasons why `candidate` is incompatible with `versions`, which are ordered oldest first; empty if it is
+ * compatible. The messages match those of Confluent's registry.
  */
 export async function incompatibilities(
   candidate: Candidate,
@@ -43,7 +43,7 @@ export async function incompatibilities(
     const old = basis.schemas.stored(version, basis.state);
     const reason = await old.whyUnusable();
     if (reason !== null) {
-      // The version came from another registry, and would block its subject for ever.
+      // Skips an unparsable version, which came from another registry. Otherwise it would block its subject forever.
       basis.logger.warn("the compatibility check skips a version that cannot be parsed", {
         subject: version.subject,
         version: version.version,
@@ -86,7 +86,10 @@ async function reservedFields(
   ];
 }
 
-/** With a compatibility group, a version counts only if its metadata has the same value under that name. */
+/**
+ * If a compatibility group is configured, it names a metadata property. Only versions with the candidate's value for
+ * that property are checked.
+ */
 function inGroup(
   { metadata }: Candidate,
   versions: readonly StoredSchema[],
@@ -117,8 +120,8 @@ const LENIENT =
   /^(?:(?:ADDITIONAL|UNEVALUATED)_PROPERTIES_(?:NARROWED|REMOVED)|PROPERTY_(?:ADDED_TO_OPEN|(?:ADDED|REMOVED)_NOT_COVERED_BY_PARTIALLY_OPEN)_CONTENT_MODEL)$/;
 
 /**
- * Messages call the two schemas "new" and "old", and have the rule in quotes after the type, because clients parse
- * them.
+ * Formats the messages exactly as clients parse them: the two schemas are called "new" and "old", and the rule follows
+ * the type in quotes.
  */
 async function shown(
   reader: FencedSchema,

@@ -16,9 +16,9 @@ export interface ComingVersion {
 }
 
 /**
- * The metadata and rules of a schema: its own, or those of the previous version. They take precedence over the
- * subject's defaults, and the subject's overrides take precedence over them. `version` is null when a schema is only
- * looked up.
+ * The metadata and rules of a schema: its own, or else those of the previous version. The order of precedence is the
+ * subject's overrides, then these values, then the subject's defaults. `version` is null when a schema is only looked
+ * up.
  */
 export function contractOf(
   own: Contract,

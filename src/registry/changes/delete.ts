@@ -51,7 +51,10 @@ export function deleteVersion(
   };
 }
 
-/** Throws while a soft-deleted schema refers to one of the versions: that schema's records need their types. */
+/**
+ * The records that permanently delete versions. Throws if a soft-deleted schema refers to one of the versions, because
+ * data written with that schema needs their types.
+ */
 function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
   const leaving = new Set(versions);
   for (const { subject, version } of versions) {

@@ -22,7 +22,10 @@ export function checkWritable(subject: string, basis: Basis): void {
 /** The version that a client gets for its schema. */
 export interface Registration {
   readonly version: StoredSchema;
-  /** Whether the response must contain the whole version, because it has metadata or rules, or more than was sent. */
+  /**
+   * Whether the response must contain the whole version. That is the case if the version has metadata or rules, or
+   * contains more than the client sent.
+   */
   readonly isCompleted: boolean;
 }
 
@@ -72,7 +75,10 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
   return { records, result: { version: result, isCompleted } };
 }
 
-/** The existing versions that may satisfy the client. A request for a new version by number never gets an old one. */
+/**
+ * The existing versions that may match the client's request. A request for a specific new version number never matches
+ * an old version.
+ */
 function comparableTo(
   version: number | null,
   versions: readonly StoredSchema[],
@@ -140,7 +146,8 @@ function stored(
 }
 
 /**
- * The deleted versions whose schema is registered again: they are no longer needed, unless other schemas refer to them.
+ * Finds the deleted versions that have the newly registered schema. They are no longer needed, unless other schemas
+ * refer to them.
  */
 function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.versions(subject, "only").filter((one) =>

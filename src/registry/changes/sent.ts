@@ -1,4 +1,4 @@
-/** Schemas as clients send them, and the registered versions that are equal. */
+/** Schemas as clients send them, and the search for registered versions that equal them. */
 
 import type { Candidate } from "./compatibility.ts";
 import { contractOf, isSameButForNumber, isSameContract } from "./data_contract.ts";
@@ -68,7 +68,7 @@ export async function lookUp(
   const versions = state.versions(sent.subject, deleted);
   const previous = state.version(sent.subject, "latest");
   const contract = contractOf(sent, previous, state.configFor(sent.subject), null);
-  // Empty rules that were sent differ from rules that were not sent.
+  // An empty rule set in a request is treated differently from a missing rule set.
   const alike = versions.filter(({ ruleSet }) => (ruleSet === null) === (sent.ruleSet === null));
   const verbatim = await findVerbatim(sent, alike, basis);
   if (verbatim !== undefined) return verbatim;
@@ -77,7 +77,7 @@ export async function lookUp(
     await findNormalized(found.text, alike, basis);
 }
 
-/** Also finds a version that was stored as written, or normalized by a release with different rules. */
+/** Also finds a version that was stored without normalization, or that a release with different rules normalized. */
 async function findNormalized(
   text: SentSchema,
   versions: readonly StoredSchema[],
@@ -127,7 +127,8 @@ export async function candidateOf(sent: SentSchema, basis: Basis): Promise<Candi
 /** Throws if a new schema has a flaw and flaws are not allowed. */
 export function checkFlaws({ facts, text }: Canonical, { isStrict, state }: Basis): void {
   const targets = new Map<string, string>();
-  // A schema that is imported with its id stays as the other registry has accepted it.
+  // Skips the check of references for a schema that is imported with its id. It stays as the other registry accepted
+  // it.
   for (const { name, subject, version } of text.id === null ? text.references : []) {
     const target = `version ${version} of "${subjectSeenFrom(contextOf(text.subject), subject)}"`;
     const other = targets.get(name) ?? target;

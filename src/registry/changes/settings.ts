@@ -102,7 +102,7 @@ function withoutMode(subject: string | null, { state }: Basis): RegistryRecord[]
   return state.mode(subject) === null ? [] : [{ type: "MODE", subject, value: null }];
 }
 
-/** Removes the settings that a deleted subject or context has of its own. */
+/** Removes the subject's or context's own settings when it is deleted. */
 export function withoutSettings(subject: string, basis: Basis): RegistryRecord[] {
   const hasConfig = basis.state.config(subject) !== null;
   return [

@@ -11,7 +11,9 @@ export interface TagChanges extends Omit<TagEdit, "inherited"> {
   readonly areInherited: boolean;
 }
 
-/** A schema with the tags that were asked for. Throws `RegistryError` for records and fields that it does not have. */
+/**
+ * Applies the requested tags to a schema. Throws `RegistryError` if they name records or fields that the schema lacks.
+ */
 export async function withTags(
   sent: SentSchema,
   previous: StoredSchema | undefined,
@@ -22,6 +24,6 @@ export async function withTags(
   const hasFormer = areInherited && previous?.schemaType === sent.schemaType;
   const inherited = hasFormer ? await refusing(basis.schemas.stored(previous, basis.state).tags()) : [];
   const schema = await refusing(parsed.withTags({ toAdd, toRemove, inherited }));
-  // A version that was tagged has its number among its metadata, as if it had been requested.
+  // A tagged version stores its version number in its metadata, as if the client had requested that number.
   return { ...sent, schema, version: sent.version ?? (toAdd.length + toRemove.length > 0 ? -1 : null) };
 }

@@ -1,7 +1,7 @@
 /**
  * The fence isolates all work on users' schemas and records. Jobs run in helper processes, which start on first use,
- * exit when idle, and kill themselves at a time or memory limit. Helpers are processes because only Node can limit the
- * memory of a thread, and only its heap.
+ * exit when idle, and kill themselves at a time or memory limit. Threads are not used, because only Node can limit a
+ * thread's memory, and even then only its heap.
  */
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -14,7 +14,7 @@ import { type Helper, HelperError, HelperProcess, LimitError } from "./helper.ts
 import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
 const MAX_HELPERS = 3;
-/** How many helpers one party may keep busy. All parties that recently exceeded a limit count as one. */
+/** How many helpers one party may use at a time. All parties that recently exceeded a limit share one such quota. */
 const MAX_OF_PARTY = 2;
 const SUSPECT_MS = 60_000;
 /** Another helper starts when a job has waited this long. */
@@ -44,7 +44,7 @@ export interface Order {
   readonly body?: readonly Uint8Array[];
 }
 
-/** A helper with the schemas that it has. */
+/** A helper and the schemas that it has cached. */
 interface Seat {
   readonly helper: Helper;
   readonly keys: Set<number>;
@@ -77,7 +77,7 @@ export class Fence {
 
   /** Throws `SchemaError` (a {@link LimitError} when a limit is exceeded) and {@link HelperError}. */
   async run(task: Task, order: Order): Promise<Message<Reply>> {
-    // A helper may have been killed from outside, also while it was idle.
+    // A helper may have been killed externally, even while it was idle.
     const reply = await this.#attempt(task, order).catch((error) => {
       if (!(error instanceof HelperError)) throw error;
       for (const seat of this.#seats) if (seat.party === null) this.#remove(seat);
@@ -139,7 +139,7 @@ export class Fence {
     return { task, keys, added, forgets };
   }
 
-  /** Gives idle helpers to the jobs that may run, in the order in which they came. */
+  /** Assigns idle helpers to the jobs that may run, in arrival order. */
   #serve(): void {
     if (this.#isClosed) return this.#failWaiting(new HelperError("was stopped"));
     for (const waiting of this.#waiting) {
@@ -187,7 +187,7 @@ export class Fence {
       else seat.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(seat));
     } catch (error) {
       this.#starting?.stop();
-      // The jobs can wait for a helper that still runs.
+      // If another helper is still running, the jobs can wait for it instead of failing.
       if (this.#seats.size > 0) return;
       this.#failWaiting(
         error instanceof HelperError ? error : new HelperError(`cannot start: ${messageOf(error)}`),

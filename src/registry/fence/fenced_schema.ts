@@ -1,4 +1,7 @@
-/** A schema whose parsed form is behind the fence. Its methods throw `SchemaError`, and `RegistryError` without a helper. */
+/**
+ * A schema that is parsed only in a helper process, behind the fence. Its methods throw `SchemaError`, or
+ * `RegistryError` if no helper is available.
+ */
 
 import { type Incompatibility, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
 import type { EntityTags, TagEdit } from "./tag_edits.ts";
@@ -8,7 +11,7 @@ import type { Form, SchemaFacts, Task } from "./messages.ts";
 export class FencedSchema {
   readonly source: SchemaSource;
   readonly fence: Fence;
-  /** Why its source is incomplete; every call fails with this error. */
+  /** Set if the schema's source is incomplete. Every call then fails with this error. */
   readonly failure: SchemaError | null;
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;
@@ -41,7 +44,7 @@ export class FencedSchema {
     });
   }
 
-  /** Its text in another form; null where its type has no such form. */
+  /** The schema's text in another form; null if its schema type does not have that form. */
   textIn(form: Form): Promise<string | null> {
     return this.#ask({ kind: "form", form });
   }

@@ -20,7 +20,7 @@ import {
   startOfMessage,
 } from "./messages.ts";
 
-/** Larger parts are written piece by piece, because a runtime may copy what it cannot write at once. */
+/** Larger data is written in pieces of this size, because a runtime may copy any data that it cannot write at once. */
 const PIECE_BYTES = 1024 * 1024;
 /** A smaller message is written at once. */
 const JOINED_BYTES = 16 * 1024;
@@ -53,7 +53,7 @@ export interface Helper {
 }
 
 export class HelperProcess implements Helper {
-  /** Resolves when it takes jobs. Rejects with {@link HelperError}. */
+  /** Resolves when the helper is ready for jobs. Rejects with {@link HelperError}. */
   readonly ready: Promise<void>;
   readonly #child: ChildProcess;
   readonly #limits: JobLimits;

@@ -27,7 +27,7 @@ export interface RunnerParts {
   readonly place: Int32Array;
 }
 
-/** Writes the result for one item. Throws when there is none. */
+/** Writes the result for one item. Throws if no result can be produced. */
 type Work = (data: ByteReader, output: JsonOutput) => Problem | null;
 
 export class JobRunner {
@@ -71,7 +71,7 @@ export class JobRunner {
     const { nowMs, place } = this.#parts;
     const works = schemas.map((schema, index) => workOf(task, schema, index));
     const [items, data] = [new ByteReader(body), new ByteReader(body)];
-    // Allocating new memory costs more than the decoding.
+    // Reuses the output buffer, because allocating new memory costs more than the decoding.
     const output = this.#output = this.#output.capacity > 4 * TURN_BYTES ? new JsonOutput() : this.#output;
     output.reset();
     output.maxBytes = task.kind === "decode" ? task.maxJsonBytes : MAX_JSON_BYTES;

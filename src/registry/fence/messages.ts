@@ -6,7 +6,10 @@ import type { InputStream } from "../../platform/process.ts";
 import type { Schema, SchemaSource } from "../../schemas/schema.ts";
 import type { TagEdit } from "./tag_edits.ts";
 
-/** The first line of a helper. An upgrade may have replaced the program since the process started. */
+/**
+ * The first line that a helper prints. It has the version, because an upgrade may have replaced the program since this
+ * process started.
+ */
 export const GREETING = `sluice ${VERSION} schema helper 1\n`;
 /** The prefix of the line that a helper prints on standard error when it exits at a limit. */
 export const LIMIT_MARK = "limit ";
@@ -24,7 +27,9 @@ export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions
 /** The parts of a parsed schema that are plain data. */
 export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames" | "flaw">;
 
-/** Work on each item of the body: the index of its schema, its length, and its bytes. */
+/**
+ * A task that runs on each item of the body. An item consists of the index of its schema, its length, and its bytes.
+ */
 export type RecordTask =
   /** Gives its JSON. */
   | { readonly kind: "decode"; readonly maxJsonBytes: number }
@@ -33,7 +38,7 @@ export type RecordTask =
   /** Encodes the item's JSON. `messages` has an entry for each schema. */
   | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
 
-/** Work on the first schema of a job. In a comparison, the second schema is the other side. */
+/** A task that runs on the first schema of a job. A comparison compares it with the second schema. */
 export type Task =
   | { readonly kind: "facts" | "tags" | "isSameInFull" | "incompatibilities" }
   | { readonly kind: "form"; readonly form: Form }
@@ -46,7 +51,7 @@ export interface Job {
   readonly keys: readonly number[];
   /** The schemas that the helper does not have yet. */
   readonly added: readonly (readonly [key: number, source: SchemaSource])[];
-  /** Whether the helper first forgets the schemas that it has. */
+  /** Whether the helper first clears its cached schemas. */
   readonly forgets: boolean;
 }
 
@@ -58,13 +63,13 @@ export interface Reply {
   readonly isSpent?: boolean;
 }
 
-/** The problem with an item. "invalid" has no result; the other kinds return as much of the result as exists. */
+/** The problem with an item. An "invalid" item has no result. With the other kinds, the result may be partial. */
 export interface Problem {
   readonly kind: "invalid" | "breach" | "remark" | "limit";
   readonly text: string;
 }
 
-/** The result of a {@link RecordTask}. The body has the length and the bytes of a result for each item that was done. */
+/** The result of a {@link RecordTask}. For each processed item, the body has the length and the bytes of its result. */
 export type Problems = readonly (readonly [index: number, problem: Problem])[];
 
 export interface Message<Head> {

@@ -8,7 +8,7 @@ import { outcomesOf } from "./record_jobs.ts";
 
 /** A schema to write with. */
 export interface Writer {
-  /** Null for data without an id in front, as programs without a registry write them. */
+  /** Null for data without a schema id prefix, as written by programs that use no registry. */
   readonly id: number | null;
   readonly schema: FencedSchema;
   /** The message of a Protobuf schema; the first one by default. */
@@ -29,7 +29,10 @@ export async function checkWriter({ schema, message }: Writer, party: string): P
   }
 }
 
-/** For each part in order, a few at a time: its bytes with the id in front, or why it does not match the schema. */
+/**
+ * Yields a result for each part, in order and a few at a time: its bytes prefixed with the schema id, or the reason why
+ * it does not match the schema.
+ */
 export async function* encoded(
   parts: readonly Unwritten[],
   party: string,

@@ -15,7 +15,7 @@ export interface Item {
   readonly schema: FencedSchema;
   /** The bytes must not change until the outcome is available. */
   readonly bytes: Uint8Array;
-  /** For encoding with Protobuf: the message, unless it is the first one. */
+  /** The Protobuf message to encode with. Omitted for the first message of the schema. */
   readonly message?: string | undefined;
 }
 
@@ -27,12 +27,14 @@ export interface Outcome {
 
 export type ItemTask = Exclude<RecordTask, { readonly kind: "encode" }> | { readonly kind: "encode" };
 
-/** The outcomes of the items in their order, a few at a time. Outcomes that nobody consumes are not computed. */
+/**
+ * Yields the outcomes of the items in order, a few at a time. An outcome is computed only when the caller consumes it.
+ */
 export async function* outcomesOf(
   items: readonly Item[],
   { task, party }: { readonly task: ItemTask; readonly party: string },
 ): AsyncGenerator<readonly Outcome[]> {
-  /** The item that exceeded a limit. The outcomes before it were lost with the helper. */
+  /** The item that exceeded a limit. The helper exited then, so the outcomes of the items before it were lost. */
   let stopped = null as { readonly index: number; readonly text: string } | null;
   let size = JOB_ITEMS;
   for (let done = 0; done < items.length;) {
@@ -47,11 +49,11 @@ export async function* outcomesOf(
           task,
           party,
         );
-        // Slow items are not sent again and again.
+        // Limits the next job to twice the number of completed items, so that slow items are not sent again and again.
         size = Math.min(JOB_ITEMS, 2 * outcomes.length);
       } catch (error) {
         if (error instanceof HelperError && task.kind === "decode") {
-          // A reader still gets the bytes.
+          // Reports the error for each item instead of throwing, so that a reader still gets the raw bytes.
           const problem = { kind: "invalid", text: error.message } as const;
           return yield items.slice(done).map(() => ({ bytes: null, problem }));
         }
@@ -65,7 +67,7 @@ export async function* outcomesOf(
   }
 }
 
-/** The outcomes of the first items; at least one. */
+/** Runs one job. Returns the outcomes of the leading items, always at least one. */
 async function runJob(items: readonly Item[], task: ItemTask, party: string): Promise<Outcome[]> {
   if (task.kind === "decode" && items[0]!.bytes.length > task.maxJsonBytes) {
     return [{

@@ -25,7 +25,10 @@ export function tagsIn(schema: Schema): EntityTags[] {
   return found;
 }
 
-/** The text of a schema with other tags. Throws {@link SchemaError} for records and fields that it does not have. */
+/**
+ * Returns the text of a schema with its tags edited. Throws {@link SchemaError} if the edit names an unknown record or
+ * field.
+ */
 export function withEditedTags(schema: Schema, { toAdd, toRemove, inherited }: TagEdit): string {
   const keyOf = ({ path, type }: EntityName) => `${type} ${path}`;
   const byName = (list: readonly EntityTags[]) => Map.groupBy(list, ({ entity }) => keyOf(entity));

@@ -11,13 +11,13 @@ import type { RecordPart, SchemaData, SchemaName } from "../../schemas/wire_form
 import type { FencedSchema } from "../fence/fenced_schema.ts";
 import { parseSubject } from "../subjects.ts";
 
-/** A schema. Its finder may add other facts. */
+/** A schema that a finder returned. The finder may add more fields. */
 export interface FoundSchema {
   readonly id: number;
   readonly schema: FencedSchema;
-  /** The subjects that have it. */
+  /** The subjects that contain this schema. */
   subjects(): readonly string[];
-  /** Their versions; missing when the finder does not know them. */
+  /** The subject versions that contain this schema. Omitted when the finder does not know them. */
   versions?(): readonly { readonly subject: string; readonly version: number }[];
 }
 
@@ -43,11 +43,13 @@ export const NUMBER_BYTES = 8;
 export interface Use<Found> {
   readonly found: Found;
   readonly isForeign: boolean;
-  /** Set for data that may also be a number. One decoding failure among such data shows that they are numbers. */
+  /**
+   * Set when the data may be a plain number instead. If one such value fails to decode, all of them count as numbers.
+   */
   readonly doubt?: { hasNumbers: boolean };
 }
 
-/** Why data stay bytes although they could be decoded. */
+/** The message that explains why data are left as bytes although they could be decoded. */
 export function mayBeNumbers(name: SchemaName): string {
   return `schema ${name} is not registered for this topic, so these bytes may be a plain number rather ` +
     "than a schema id";
@@ -55,7 +57,10 @@ export function mayBeNumbers(name: SchemaName): string {
 
 /** How long a schema that no record uses stays cached, in milliseconds. */
 const MAX_IDLE_MS = 300_000;
-/** The delay before a schema that is unavailable or may have changed is requested again, in milliseconds. */
+/**
+ * The delay before a schema is requested again, in milliseconds. Applies to schemas that are unavailable or may have
+ * changed.
+ */
 const RETRY_MS = 30_000;
 /** The retry delay for an unknown schema, which may be imported at any time. */
 const UNKNOWN_MS = 1_000;
@@ -99,8 +104,8 @@ export class FoundSchemas<Found extends FoundSchema> {
   }
 
   /**
-   * Finds the schemas of `named`. The returned function takes one of them and its size, and gives its schema or the
-   * reason why it stays bytes.
+   * Looks up the schemas of `named` and returns a function. Given an entry and its size, the function returns the
+   * schema, or the reason why the data are left as bytes.
    */
   async find(
     named: readonly (SchemaData | null)[],
@@ -154,7 +159,7 @@ export class FoundSchemas<Found extends FoundSchema> {
     try {
       result = await this.#options.find(name, column) ?? UNKNOWN;
     } catch (error) {
-      // A registry's errors carry one of its codes, however they arrived.
+      // Recognizes a registry error by its code, which is present regardless of how the error arrived.
       const { code } = error as { readonly code?: unknown };
       if (typeof code !== "number" || code < REFUSALS || code >= OUTAGES) throw error;
       result = messageOf(error);
@@ -165,9 +170,9 @@ export class FoundSchemas<Found extends FoundSchema> {
 }
 
 /**
- * A schema of the topic is trusted. So is a schema of another topic, as in copies and dead letters, unless the data
- * have the size of numbers. In that case keys and plain values stay bytes, and records are decoded only while all of
- * them match the schema.
+ * Decides whether to trust a schema reference. A schema of this topic is trusted. A schema of another topic, as in
+ * copies and dead letters, is trusted unless the data have the size of a number. With that size, keys and plain values
+ * are left as bytes, and records are decoded only while all of them match the schema.
  */
 async function judgeOf<Found extends FoundSchema>(
   found: Found,

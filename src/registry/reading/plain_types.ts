@@ -1,4 +1,7 @@
-/** Keys and values without a schema, as the serializers of Kafka's Java client write them. The reader names the type. */
+/**
+ * Reads keys and values that have no schema, in the formats of the serializers of Kafka's Java client. The reader
+ * specifies the type.
+ */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { toHex } from "../../core/bytes/hex.ts";
@@ -32,7 +35,7 @@ const READERS: Readonly<
   }],
 };
 
-/** The JSON of bytes, or why they are not of the type. */
+/** Converts bytes of the given type to JSON, or returns the reason why they are invalid for that type. */
 export function readPlain(
   type: PlainType,
   bytes: Uint8Array,

@@ -23,22 +23,22 @@ const PARTS = ["key", "value"] as const;
 const SAMPLE = 64;
 /** The path to the first message of a Protobuf schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
-/** How many records that exceeded a limit are remembered: dashboards request the same ones again and again. */
+/** The size of the cache of records that exceeded a limit. Dashboards request the same records again and again. */
 const MAX_REMEMBERED = 1_000;
 
 /** The result of decoding a key or value. */
 export interface Decoded<Found extends FoundSchema = FoundSchema> {
-  /** UTF-8; null when it stays bytes. */
+  /** The JSON as UTF-8; null when the data are left as bytes. */
   readonly json: Uint8Array | null;
   /** Null when no schema of the registry was used. */
   readonly schema: Found | null;
-  /** Why it stays bytes, or what is odd in its JSON. */
+  /** The reason why the data are left as bytes, or a warning about their JSON. */
   readonly problem: string | null;
-  /** Whether it exceeded a limit of the fence, which took a long time. */
+  /** Whether decoding exceeded a limit of the fence. Such an attempt takes a long time. */
   readonly isAtLimit?: boolean;
 }
 
-/** A record with its decoded key and value; absent for a part that refers to no schema. */
+/** A record with its decoded key and value. The decoded form is absent if the key or value refers to no schema. */
 export type ReadableRecord<Found extends FoundSchema = FoundSchema> = FetchedRecord & {
   readonly decodedKey?: Decoded<Found> | undefined;
   readonly decodedValue?: Decoded<Found> | undefined;
@@ -60,11 +60,14 @@ export type ReadAs = PlainType | FencedSchema;
 
 /** The options of a reader. */
 export interface Reading<Found extends FoundSchema> {
-  /** Calls the function for each record while it returns true. By default without pauses. */
+  /** Calls `visit` for each record until it returns false. The default implementation does not pause. */
   readonly walk?: (visit: (record: FetchedRecord) => boolean | Promise<boolean>) => Promise<void>;
   /** Whether the reader may see a schema; by default everybody may. */
   readonly maySee?: (schema: Found) => boolean;
-  /** Awaited after each group of decoded records was shown; they may be far larger than their encoded bytes. */
+  /**
+   * Awaited after each group of decoded records has been visited, because decoded records may be far larger than their
+   * encoded bytes.
+   */
   readonly onProgress?: () => Promise<void>;
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
@@ -96,7 +99,9 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     this.#schemas = new FoundSchemas(options);
   }
 
-  /** Shows every record to `visit`, as `FetchedRecords.forEach` does. Those with schemas are decoded in groups first. */
+  /**
+   * Passes every record to `visit`, as `FetchedRecords.forEach` does. Records with schemas are first decoded in groups.
+   */
   async forEach(
     fetched: FetchedRecords,
     visit: (record: ReadableRecord<Found>) => boolean,
@@ -105,7 +110,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
     const isChosen = readAs?.key !== undefined || readAs?.value !== undefined;
     let [group, bytes] = [[] as Held<Found>[], 0];
-    // Groups grow, so that a reader of few records does not wait for many.
+    // Groups start small and grow, so that a reader that needs few records does not wait until many are decoded.
     let size = 1;
     const show = () => {
       const records = group;
@@ -120,7 +125,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       const { offset, timestamp } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      // The neighbouring records show whether data are numbers.
+      // The neighbouring records are needed to decide whether the data are plain numbers.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
       return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
     });
@@ -216,8 +221,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
 }
 
 /**
- * The candidate data for the reader's own schema. Bytes that seem to begin with an id may also be plain data from the
- * first byte on.
+ * Returns the byte ranges to try with the schema that the reader supplied. A prefix that looks like a schema id may
+ * also be part of the data.
  */
 function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
   if (named?.isInHeader) return [named.data];

@@ -7,8 +7,8 @@ import type { RegistryState } from "../state.ts";
 import { contextOf, topicOf } from "../subjects.ts";
 
 /**
- * A version that has this id or GUID. Each context has its own ids: the context of the topic's subjects is searched
- * first, then the default context.
+ * Finds a version with this id or GUID. Each context has its own ids, so the context of the topic's subjects is
+ * searched first, then the default context.
  */
 export function schemaNamed(name: SchemaName, topic: string, state: RegistryState): StoredSchema | undefined {
   const all = typeof name === "string"
@@ -17,7 +17,9 @@ export function schemaNamed(name: SchemaName, topic: string, state: RegistryStat
   return all.find(({ subject }) => topicOf(subject) === topic) ?? all[0];
 }
 
-/** Like {@link schemaNamed}, in a node's registry, which reads its topic only for an unknown name. */
+/**
+ * Like {@link schemaNamed}, but searches a node's registry. The registry reads its topic only if the name is unknown.
+ */
 export async function findNamed(
   name: SchemaName,
   topic: string,
@@ -30,7 +32,10 @@ export async function findNamed(
   return await known() ?? await registry.newest().then(known);
 }
 
-/** The versions, in all subjects, that currently have this schema. Ids restart when the schemas topic is deleted. */
+/**
+ * Returns the versions, in all subjects, that currently have this schema. The id alone is not enough, because ids
+ * restart when the schemas topic is deleted.
+ */
 export function versionsLike(stored: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.byId(stored.id, contextOf(stored.subject)).filter(({ schema }) => schema === stored.schema);
 }

@@ -49,8 +49,8 @@ const SENTENCES = {
 class Comparison {
   readonly found: Incompatibility[] = [];
   /**
-   * The result for each pair of reader and writer. Recursive types reach the same pair again, which counts as
-   * compatible until proved otherwise.
+   * Caches the result for each pair of reader and writer. A recursive type reaches a pair that is still being checked;
+   * that pair counts as compatible until proved otherwise.
    */
   readonly #known = new Pairs<{ canRead: boolean; readonly isReported: boolean }>();
 
@@ -70,7 +70,7 @@ class Comparison {
       );
     }
     if (writer.kind === "union") {
-      // As in Avro's own library, these paths begin anew.
+      // The path restarts for each branch, as in Avro's own library.
       return every(writer.branches, (branch) => this.canRead(reader, branch, path === null ? null : ""));
     }
     if (reader.kind === "union") {
@@ -155,7 +155,7 @@ function below(path: string | null, name: string | number): string | null {
   return path === null ? null : `${path}/${name}`;
 }
 
-/** Whether all are compatible; checks every one, so that each problem is reported. */
+/** Returns whether all items pass. Does not stop at the first failure, so that every problem is reported. */
 function every<T>(list: readonly T[], passes: (one: T, index: number) => boolean): boolean {
   return list.reduce((all, one, index) => passes(one, index) && all, true);
 }

@@ -4,10 +4,13 @@ import { isFields, longOf, plainNumber, WrittenNumber } from "../../core/text/ex
 import { Pairs } from "../pairs.ts";
 import type { AvroType, RecordType } from "./types.ts";
 
-/** Results by record type and JSON object. Unions of recursive records would take exponential time without them. */
+/**
+ * Caches results by record type and JSON object. Without the cache, unions of recursive records would take exponential
+ * time.
+ */
 const known = new Pairs<boolean>();
 
-/** Whether a JSON value has the type, as Avro's library checks it: without symbols and sizes. */
+/** Whether a JSON value has the type. Like Avro's library, it does not check enum symbols or fixed sizes. */
 export function isValidDefault(type: AvroType, value: unknown): boolean {
   switch (type.kind) {
     case "null":
@@ -39,7 +42,7 @@ export function isValidDefault(type: AvroType, value: unknown): boolean {
   }
 }
 
-/** The defaults of a record's fields are checked with those fields. */
+/** The defaults of the record's own fields are not validated here, but together with those fields. */
 function hasValidFields({ fields }: RecordType, value: Readonly<Record<string, unknown>>): boolean {
   return fields.every((field) =>
     Object.hasOwn(value, field.name)

@@ -1,4 +1,4 @@
-/** From the JSON of a schema to its types (Avro specification 1.12, "Schema Declaration"). */
+/** Parses the JSON of a schema into types (Avro specification 1.12, "Schema Declaration"). */
 
 import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -35,7 +35,7 @@ const COMMENT_OR_STRING = /(\/\*[^]*?\*\/|\/\/[^\n]*)|\/\*[^]*|"[^"\\]*(?:\\[^][
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
 const ORDERS = ["ascending", "descending", "ignore"] as const;
 
-/** Parses schemas that may refer to those that were parsed before them. Throws {@link SchemaError}. */
+/** Parses schemas. A schema may refer to the schemas parsed before it. Throws {@link SchemaError}. */
 export class Parser {
   readonly #names = new Map<string, NamedType>();
   /** Records whose fields are being parsed. */
@@ -150,7 +150,7 @@ export class Parser {
     return { fullName, doc: docOf(json), aliases, attributes: attributesOf(json, reserved) };
   }
 
-  /** Notes a type under its name. The same definition may come again, as it does in references. */
+  /** Registers a type under its name. An identical definition may be repeated, which happens in references. */
   #define(type: NamedType): NamedType {
     const known = this.#names.get(type.fullName);
     if (known === undefined) this.#names.set(type.fullName, type);

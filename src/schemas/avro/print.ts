@@ -19,14 +19,14 @@ export function printType(type: AvroType, known: Iterable<string>): string {
 }
 
 /**
- * The same text for all schemas that mean the same: attributes, aliases and the keys of defaults are sorted, and
- * defaults have the numbers of their types.
+ * Prints the same text for all equivalent schemas. Attributes, aliases and the keys of defaults are sorted, and numeric
+ * defaults are formatted for their types.
  */
 export function printNormalized(type: AvroType, known: Iterable<string>): string {
   return new Printer(new Set(known), "sorted").type(type, "");
 }
 
-/** A type without its documentation and aliases, and with names for all types that it refers to. */
+/** Prints a type without its documentation and aliases. The types that it refers to are printed as names. */
 export function definitionOf(type: NamedType): string {
   return new Printer(null, "sorted").definition(type, "");
 }
@@ -46,7 +46,7 @@ export function printJson(value: unknown, order: Order = "as written"): string {
 type Order = "as written" | "sorted";
 
 class Printer {
-  /** The full names of types that were written already; null when none is to be written in full. */
+  /** The full names of the types that are already printed. Null means that no type is printed in full. */
   readonly #known: Set<string> | null;
   readonly #order: Order;
 
@@ -55,7 +55,7 @@ class Printer {
     this.#order = order;
   }
 
-  /** `namespace` is that of the type around it. */
+  /** `namespace` is the namespace of the enclosing type. */
   type(type: AvroType, namespace: string): string {
     if (type.kind === "union") {
       return `[${type.branches.map((branch) => this.type(branch, namespace)).join(",")}]`;

@@ -4,7 +4,7 @@ import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import { editObject, type EditTags } from "../tags.ts";
 import { printJson } from "./print.ts";
 
-/** The canonical text of a schema after `edit` has seen its records and fields. */
+/** Calls `edit` for each record and field of a schema, and returns the resulting canonical text. */
 export function editTags(canonical: string, edit: EditTags): string {
   const schema = parseExact(canonical);
   visit(schema, "", edit);

@@ -1,10 +1,13 @@
-/** Default values with the numbers of their types: 0 and 0.0 are the same default of a double. */
+/** Converts the numbers in default values to their declared types. For a double, 0 and 0.0 are the same default. */
 
 import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { shortestFloat } from "./data/scalars.ts";
 import type { AvroType } from "./types.ts";
 
-/** The same value, in which floats and doubles are written as such: Avro's Java library prints them with a point. */
+/**
+ * Returns the value with floats and doubles in floating-point notation, because Avro's Java library prints them with a
+ * decimal point.
+ */
 export function typedDefault(type: AvroType, value: unknown): unknown {
   switch (type.kind) {
     case "float":

@@ -27,7 +27,7 @@ export interface UnionType {
   readonly branches: readonly AvroType[];
 }
 
-/** What records, enums and fixed types have in common. */
+/** The properties that records, enums and fixed types share. */
 interface Named {
   /** With the namespace in front, if there is one. */
   readonly fullName: string;
@@ -41,7 +41,7 @@ export interface RecordType extends Named {
   readonly kind: "record";
   /** Errors are records that a protocol declares. */
   readonly isError: boolean;
-  /** Empty until the record was parsed to its end: its fields may refer to it. */
+  /** Empty until the record is completely parsed, because its fields may refer to the record itself. */
   readonly fields: readonly Field[];
 }
 
@@ -59,7 +59,7 @@ export interface Field {
 export interface EnumType extends Named {
   readonly kind: "enum";
   readonly symbols: readonly string[];
-  /** The symbol that readers use for one that they do not know. */
+  /** The symbol that a reader substitutes for an unknown symbol. */
   readonly default: string | null;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Validates data with the library @cfworker/json-schema, and describes the errors. That library interprets a schema.
- * Ajv generates code first, which takes most of a minute for 3,000 properties, and it handles `unevaluatedItems`
- * incorrectly.
+ * Ajv is not used: it generates code first, which takes almost a minute for 3,000 properties, and it handles
+ * `unevaluatedItems` incorrectly.
  */
 
 import { format as formats, type OutputUnit, type Schema, validate } from "@cfworker/json-schema";
@@ -13,7 +13,10 @@ import { finderOf, unicodeSource } from "./pattern.ts";
 import { quoted } from "./text.ts";
 import type { Definitions, Fields, Subschema } from "./unify.ts";
 
-/** The problem of a value; null when it is valid. Throws {@link SchemaError} when the schema cannot check it. */
+/**
+ * Returns the validation error of a value, or null if it is valid. Throws {@link SchemaError} when the schema cannot
+ * check the value.
+ */
 export type Check = (value: unknown) => string | null;
 
 /** Other names of formats are the user's own and are not checked. */
@@ -50,20 +53,25 @@ function prepared(schema: Subschema): Subschema {
   }
   const apart: Fields[] = [];
   if (typeof format === "string" && FORMATS.test(format)) copy["format"] = format;
-  // Patterns from other languages need a function, and only a format can be a function.
+  // A pattern in another language's syntax needs a custom function. The library accepts functions only as formats, so
+  // the pattern becomes a format.
   if (typeof pattern === "string" && unicodeSource(pattern) !== pattern) {
     formats[`/${pattern}`] ??= finderOf(pattern)!;
     apart.push({ format: `/${pattern}` });
   } else copy["pattern"] = pattern;
-  // The library would treat everything that a reference evaluates as evaluated in its siblings, too.
+  // Separates `$ref` from its sibling keywords. Otherwise the library would treat everything that the reference
+  // evaluates as evaluated in the siblings, too.
   if ($ref !== undefined) apart.push({ $ref });
   if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
   return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };
 }
 
-/** Reports the deepest problem: of several alternatives, the one that accepts the most was probably intended. */
+/**
+ * Reports the most deeply nested error. Among several alternatives, the one that accepts most of the data was probably
+ * intended.
+ */
 function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown): string {
-  // An error is followed by those that caused it.
+  // In the list, each error is followed by the errors that caused it.
   const causes = errors.filter(({ keywordLocation }, at) => {
     const next = errors[at + 1];
     return next === undefined ||

@@ -11,10 +11,10 @@ export type Draft = 4 | 6 | 7 | 2019 | 2020;
 /** A schema inside of a document. */
 export interface Place {
   readonly schema: unknown;
-  /** The URI that references in it are relative to. */
+  /** The base URI for relative references in this schema. */
   readonly base: string;
   readonly draft: Draft;
-  /** The resources with dynamic anchors through which it was reached, the outermost first. */
+  /** The resources with dynamic anchors on the path to this schema, the outermost first. */
   readonly scope: readonly string[];
 }
 
@@ -34,13 +34,13 @@ function draftOf(document: unknown): Draft {
 }
 
 function resolve(base: string, reference: string): string {
-  // Nothing can be relative to a URN.
+  // A reference stays unchanged if it cannot be resolved, as when the base is a URN.
   return URL.canParse(reference, base) ? new URL(reference, base).href : reference;
 }
 
 export class Documents {
   readonly root: Place;
-  /** Other schemas, by the names that they had where this schema was registered. */
+  /** The referenced schemas, by the reference names under which this schema was registered. */
   readonly #named = new Map<string, Place>();
   /** Everything with its own URI, including anchors. */
   readonly #identified = new Map<string, Place>();
@@ -122,7 +122,8 @@ export class Documents {
     }
     if (!isFields(schema)) return given;
     const id = schema[draft === 4 ? "id" : "$id"];
-    // Older drafts ignore an id beside a reference, but many schemas have both at their root.
+    // Older drafts ignore an id next to a `$ref`. The root is an exception here, because many schemas have both at
+    // their root.
     const isIgnored = draft < 2019 && "$ref" in schema && !isRoot;
     const hasUri = typeof id === "string" && !id.startsWith("#") && !isIgnored;
     const place = hasUri ? { ...given, base: resolve(given.base, id).replace(/#.*/, "") } : given;

@@ -25,7 +25,10 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   let check: Check | undefined;
   let limits: readonly bigint[] | undefined;
 
-  /** Null for data that match the schema. Throws {@link SchemaError} when they are not JSON. */
+  /**
+   * Returns the validation error, or null if the data match the schema. Throws {@link SchemaError} when the data are
+   * not JSON.
+   */
   function problemOf(json: string): string | null {
     const value = parseJson(json, "the data");
     const standIns = standInsFor(json, limits ??= [text, ...references.values()].flatMap(largeNumbersIn));
@@ -62,7 +65,7 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   return schema;
 }
 
-/** Throws {@link SchemaError}, which says `what` is wrong. */
+/** Throws {@link SchemaError}. `what` names the text in the error message. */
 function parseJson(text: string, what: string): unknown {
   try {
     checkNesting(text);

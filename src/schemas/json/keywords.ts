@@ -24,9 +24,9 @@ export interface Keyword {
   readonly form: Form;
   /** The only type of data that the keyword constrains; all types when omitted. */
   readonly group?: Group;
-  /** The first draft that has it, for those that older drafts skip. */
+  /** The first draft that has this keyword. Set for keywords that older drafts ignore. */
   readonly since?: Draft;
-  /** The last draft in which it limits data. */
+  /** The last draft in which this keyword constrains data. */
   readonly until?: Draft;
 }
 
@@ -87,7 +87,7 @@ export const TYPES: Readonly<Record<string, Group | null>> = {
   null: null,
 };
 
-/** A schema for data that are schemas themselves, of any draft. It checks the keywords that all drafts agree on. */
+/** A meta-schema, which validates schemas of any draft. It checks the keywords that all drafts agree on. */
 export function metaSchema(): object {
   const self = { $ref: "#" };
   const byName = { type: "object", additionalProperties: self };

@@ -14,8 +14,8 @@ function magnitudeOf(token: string): bigint | undefined {
 }
 
 /**
- * Replaces the large numbers of data and schema with distinct doubles in the same order, and restores them in a
- * message. Null when they are already distinct as doubles.
+ * Replaces the large numbers in the data and the schema with distinct doubles that sort in the same order. The original
+ * numbers are restored in error messages. Returns null if the numbers are already distinct as doubles.
  */
 export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   if (!/\d{16}/.test(json)) return null;

@@ -16,7 +16,10 @@ export function unicodeSource(pattern: string): string | null {
   return attempt(() => new RegExp(source, "u")) === null ? null : source;
 }
 
-/** Tells whether a text matches; null for an invalid pattern. RE2 reads the syntax of Java and Go, such as `(?i)`. */
+/**
+ * Returns a function that tests a text against the pattern, or null for an invalid pattern. RE2 handles the syntax of
+ * Java and Go, such as `(?i)`.
+ */
 export function finderOf(pattern: string): ((text: string) => boolean) | null {
   const source = unicodeSource(pattern);
   const foreign = source === null ? attempt(() => RE2JS.compile(pattern)) : null;

@@ -9,14 +9,17 @@ import { editObject, type EditTags, type EntityName } from "../tags.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The canonical text of a schema after `edit` has seen its records and fields. */
+/** Calls `edit` for each record and field of a schema, and returns the resulting canonical text. */
 export function editTags(canonical: string, edit: EditTags): string {
   const schema = parseExact(canonical);
   visit(schema, "", [], edit);
   return printExact(schema);
 }
 
-/** `path` is the schema's path with a trailing dot, and `names` are its names as a part of another schema. */
+/**
+ * `path` is the schema's path with a trailing dot. `names` are the names that the schema has within an enclosing
+ * schema.
+ */
 function visit(schema: unknown, path: string, names: readonly EntityName[], edit: EditTags): void {
   if (!isFields(schema)) return;
   const isRecord = kindOf(schema) === "object" || isFields(schema["properties"]);
@@ -36,7 +39,7 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
   for (const keyword of COMBINATIONS) {
     const parts = schema[keyword];
     if (!Array.isArray(parts)) continue;
-    // Clients number the parts in this order, because equivalent schemas have no other order in common.
+    // Clients number the parts in this sort order, because it is the only order that equivalent schemas share.
     parts.toSorted((a, b) => compareTexts(kindOf(a), kindOf(b))).forEach((part, index) =>
       visit(part, `${path}${keyword.toLowerCase()}.${index}.`, [], edit)
     );

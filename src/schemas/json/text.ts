@@ -4,7 +4,10 @@ import { endOfString, isFields, printExact } from "../../core/text/exact_json.ts
 
 const MAX_QUOTED = 100;
 
-/** The same JSON without white space, in the same order. JSON.parse would move names such as `200` to the front. */
+/**
+ * Removes the white space from JSON and keeps the order of keys. JSON.parse is not used, because it would move keys
+ * such as `200` to the front.
+ */
 export function compactJson(text: string): string {
   if (!/[\s\\]/.test(text)) return text;
   let compact = "";

@@ -1,6 +1,6 @@
 /**
- * Converts all drafts to one form. Validation and comparison see only the keywords of draft 2020-12, with validated
- * values, and with references that lead to a definition in the same schema.
+ * Converts all drafts to one form, which validation and comparison use. This form has only the keywords of draft
+ * 2020-12, their values are validated, and each reference points to a definition in the same schema.
  */
 
 import { isFields, setField } from "../../core/text/exact_json.ts";
@@ -12,7 +12,7 @@ import { quoted } from "./text.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** A `$ref` in it is `#/$defs/N`. */
+/** Every `$ref` in a subschema has the form `#/$defs/N`. */
 export type Subschema = boolean | Fields;
 
 /** The definitions that a schema consists of; the first one is the schema itself. */
@@ -36,7 +36,7 @@ class Unifier {
   constructor(documents: Documents) {
     this.#documents = documents;
     this.#define(documents.root, "#");
-    // The list grows while definitions refer to further ones.
+    // The list grows during the loop, because definitions refer to further definitions.
     for (const { place, path } of this.#waiting) {
       this.definitions.push(this.#subschema(place.schema, place, path));
     }
@@ -44,7 +44,8 @@ class Unifier {
 
   /** The number of a definition. */
   #define(place: Place, path: string): number {
-    // Dynamic references lead elsewhere when a schema is reached through other resources.
+    // Definitions are numbered per scope, because the target of a dynamic reference depends on the resources through
+    // which the schema is reached.
     const byScope = this.#numbers.get(place.schema) ?? new Map<string, number>();
     const scope = String(place.scope);
     const known = byScope.get(scope);
@@ -169,7 +170,10 @@ function typesOf(schema: Fields, path: string): readonly string[] | null {
   return types as readonly string[];
 }
 
-/** Whether a keyword limits data of these types. Schemas carry keywords of other types, often with wrong values. */
+/**
+ * Whether a keyword constrains data of these types. Schemas may contain keywords for other types, often with invalid
+ * values.
+ */
 function applies(
   keyword: Keyword,
   draft: Draft,

@@ -58,7 +58,8 @@ class Comparison {
   constructor(reader: DescFile, writer: DescFile) {
     this.#reader = reader;
     this.#writer = writer;
-    // Another package renames generated code and the record's subject. Packages of imports may change.
+    // A changed package is incompatible, because it renames the generated code and the record's subject. The packages
+    // of imports may change.
     if (reader.proto.package !== writer.proto.package) this.#add("PACKAGE_CHANGED", "#/");
     this.#messages("#", reader.messages, writer.messages);
   }
@@ -86,7 +87,7 @@ class Comparison {
     this.#messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
-  /** A reader keeps one field of a oneof, so a writer must not have written two of them together. */
+  /** A reader keeps only one field of a oneof, so the writer must not be able to set two of these fields together. */
   #oneofs(path: string, reader: DescMessage, writer: DescMessage): void {
     const writers = byNumber(writer);
     for (const oneof of reader.oneofs) {
@@ -141,7 +142,7 @@ class Comparison {
       this.#add("FIELD_NAMED_TYPE_CHANGED", path);
       return;
     }
-    // The messages of these two schemas are compared anyway.
+    // The messages defined in the two schemas themselves are compared elsewhere.
     const isOwn = reader.file === this.#reader && writer.file === this.#writer;
     if (isOwn || reader === writer || this.#compared.get(reader) === writer) return;
     this.#compared.set(reader, writer);
@@ -173,7 +174,7 @@ function encodingOf(type: Type | ScalarType): Type | ScalarType {
   return ENCODINGS.find((types) => types.includes(type as Type))?.[0] ?? type;
 }
 
-/** Its name without that of the package. */
+/** The name of a message without its package. */
 function localName({ typeName, file }: DescMessage): string {
   const { package: name } = file.proto;
   return name === "" ? typeName : typeName.slice(name.length + 1);
@@ -183,7 +184,7 @@ function isRequired({ presence }: DescField): boolean {
   return presence === Presence.LEGACY_REQUIRED;
 }
 
-/** The label that a field is written with; null for one without. */
+/** The label of a field as written in the schema; null if it has no label. */
 function labelOf({ proto, oneof, parent }: DescField): Label | null {
   const isWritten = proto.label !== Label.OPTIONAL || proto.proto3Optional ||
     (oneof === undefined && parent.file.edition === Edition.EDITION_PROTO2);

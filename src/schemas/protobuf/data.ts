@@ -1,6 +1,7 @@
 /**
- * The data of records: the path to a message's type, as Confluent's serializers write it, then the message itself. A
- * path has the index of a type and of the types around it, outermost first; a single 0 means the first type.
+ * The Protobuf data of a record, as Confluent's serializers write it: the path to the message type, then the message.
+ * The path lists the indexes of the enclosing types, outermost first, and of the type itself. A single 0 means the
+ * first type.
  */
 
 import { type DescFile, type DescMessage, fromJson, type Registry, toBinary } from "@bufbuild/protobuf";
@@ -67,8 +68,8 @@ function messageAt(file: DescFile, path: readonly number[]): DescMessage {
 }
 
 /**
- * The message that a client refers to. Map entries are never sent, so a path that leads to one comes from a client
- * that counts entries differently.
+ * Finds the message that a client refers to by index. Map entries are never sent. If the index points to a map entry,
+ * the client counts map entries differently.
  */
 function messageFor(index: number, messages: readonly DescriptorProto[]): DescriptorProto | undefined {
   if (messages[index]?.options?.mapEntry !== true) return messages[index];

@@ -1,7 +1,7 @@
 /**
- * From Protobuf's binary encoding to its JSON mapping, on top of the library's reader of wire values. Its `fromBinary`
- * misreads a field with an unexpected wire type, and its `toJson` rejects a whole message for one field that it cannot
- * show. Together they are also slower, so they only get the rare types.
+ * Converts Protobuf's binary encoding to its JSON mapping, using the library's reader of wire values. The library's
+ * `fromBinary` misreads a field with an unexpected wire type, and its `toJson` rejects a whole message if it cannot
+ * show one field. Together they are also slower, so they are used only for rare types.
  */
 
 import {
@@ -41,7 +41,7 @@ interface Field extends Pick<DescField, "number" | "oneof" | "message" | "enum" 
   /** The reader's method for a number or a boolean. */
   readonly read: "double" | "int64" | "bool";
   readonly wireType: WireType;
-  /** A comma, its name and a colon. */
+  /** A comma, the field's name and a colon. */
   readonly label: string;
   /** The key and the value of a map. */
   readonly entry: Layout | null;
@@ -91,7 +91,10 @@ function formOf(type: DescMessage): "any" | "library" | "wrapper" | "fields" {
 
 const layouts = new WeakMap<DescMessage, Layout & { readonly form: ReturnType<typeof formOf> }>();
 
-/** The state of the record that is being decoded. A new reader for each record would cost more than its decoding. */
+/**
+ * The state of the record that is being decoded. It is reused, because creating a reader for each record would cost
+ * more than decoding the record.
+ */
 let bytes: Uint8Array = new Uint8Array(0);
 let reader = new BinaryReader(bytes);
 let output: JsonOutput;
@@ -118,7 +121,7 @@ function writeMessage(type: DescMessage, ranges: Ranges): void {
   else writeFields(layout.fields, found);
 }
 
-/** The ranges of each field, by its index. Only the last member of a oneof stays. */
+/** Returns the byte ranges of each field, by field index. In a oneof, only the last member is kept. */
 function findFields({ fields, indexByNumber }: Layout, ranges: Ranges): readonly (Ranges | undefined)[] {
   const found = new Array<Range[] | undefined>(fields.length);
   for (const { from, to } of ranges) {
@@ -189,7 +192,10 @@ function writeFields(fields: readonly Field[], found: readonly (Ranges | undefin
   enclose(start, "{}");
 }
 
-/** Puts brackets around the members since `start`. Each begins with a comma, and the first comma is replaced. */
+/**
+ * Puts brackets around the members written since `start`. Each member begins with a comma; the opening bracket replaces
+ * the first comma.
+ */
 function enclose(start: number, brackets: "{}" | "[]"): void {
   if (output.position === start) return output.json(brackets);
   output.buffer[start] = brackets.charCodeAt(0);
@@ -208,7 +214,7 @@ function writeList(field: Field, ranges: Ranges = []): void {
   };
   for (const { from, to } of ranges) {
     if (isSized) writeItem({ from, to });
-    // Numbers are packed: one range has any number of them.
+    // Numeric values are packed, so one range can contain many values.
     else for (reader.pos = from; reader.pos < to;) writeItem({ from: reader.pos, to });
     if (!isSized && reader.pos > to) output.path.fail("the last packed number is incomplete");
   }
@@ -236,7 +242,7 @@ function writeMap(entry: Layout, ranges: Ranges = []): void {
   enclose(start, "{}");
 }
 
-/** The last occurrence of a scalar counts. Without any it has its zero value. */
+/** The last occurrence of a scalar wins. A scalar that does not occur has its zero value. */
 function writeValue(
   { message, scalar, enum: symbols, read, isStrictText }: Field,
   ranges: Ranges = [],
@@ -277,13 +283,14 @@ function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   output.enter("value");
   writeMessage(type, [{ from, to }]);
   output.path.leave();
-  // The fields of other messages follow the type, so their opening brace becomes a comma.
+  // For other messages, the fields are written right after the type, so the message's opening brace is replaced with a
+  // comma.
   if (!isNested && output.position > start + 2) return void (output.buffer[start] = 0x2c);
   if (!isNested) output.position = start;
   output.json("}");
 }
 
-/** False for a value that the mapping has no form for, such as a time after the year 9999. */
+/** Returns false if the JSON mapping cannot represent the value, such as a time after the year 9999. */
 function writeByLibrary(type: DescMessage, ranges: Ranges): boolean {
   const parts = ranges.map(({ from, to }) => bytes.subarray(from, to));
   const message = fromBinary(type, parts.length === 1 ? parts[0]! : concatenate(parts));

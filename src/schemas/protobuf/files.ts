@@ -1,4 +1,4 @@
-/** Brings a schema together with those that it imports. */
+/** Links a schema with the schemas that it imports. */
 
 import {
   createFileRegistry,
@@ -31,7 +31,10 @@ export interface LinkedFile {
   readonly flaw: string | null;
 }
 
-/** Parses a schema, a text or the base64 of a descriptor, and all that it imports. Throws {@link SchemaError}. */
+/**
+ * Parses a schema and all its imports. The schema is either text or a base64-encoded descriptor. Throws
+ * {@link SchemaError}.
+ */
 export function linkFile(text: string, references: ReadonlyMap<string, string>): LinkedFile {
   return new Files(references).link(MAIN, text);
 }
@@ -41,7 +44,7 @@ class Files {
   readonly #files = new Map<string, DescFile>();
   /** Files whose imports are being looked up. */
   readonly #open: string[] = [];
-  /** Imports that are not among the references. Registries accept them when only options need them. */
+  /** Imports that are not among the references. Registries accept such an import if it is needed only for options. */
   readonly #missing: string[] = [];
 
   constructor(references: ReadonlyMap<string, string>) {
@@ -111,7 +114,7 @@ function linked(file: FileDescriptorProto, imports: readonly DescFile[]): DescFi
 /** All types of a file and its imports, plus the well-known types. */
 export function typesOf(file: DescFile): Registry {
   const files = new Set([...builtInFiles.values(), file]);
-  // The set grows while it is walked over.
+  // The set grows during the iteration.
   for (const { dependencies } of files) for (const imported of dependencies) files.add(imported);
   return createRegistry(...files);
 }

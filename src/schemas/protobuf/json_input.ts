@@ -30,7 +30,7 @@ function preparedField(
   field: DescField | DescExtension | undefined,
   types: Registry,
 ): JsonValue {
-  // The digits of a large number would pass as base64.
+  // The digits of a large number would be mistaken for valid base64.
   const isBytes = field?.scalar === ScalarType.BYTES || field?.message?.typeName === `${GOOGLE}BytesValue`;
   const prepare = (one: unknown) =>
     isBytes ? plainNumber(one) as JsonValue : preparedJson(one, field?.message, types);
@@ -38,7 +38,10 @@ function preparedField(
   return hasMany ? withChildren(value, prepare, withDigits) : prepare(value);
 }
 
-/** An `Any` has the fields of its message. A Google type with its own JSON form is in `value` instead. */
+/**
+ * An `Any` contains the fields of its message directly. The exception is a Google type with its own JSON form, which is
+ * in `value`.
+ */
 function preparedAny(any: Readonly<Record<string, unknown>>, types: Registry): JsonValue {
   const url = any["@type"];
   const type = typeof url === "string" ? types.getMessage(url.slice(url.lastIndexOf("/") + 1)) : undefined;
@@ -76,7 +79,7 @@ function withChildren(
 function withDigits(value: unknown): JsonValue {
   const number = value instanceof WrittenNumber ? Number(value.text) : value;
   if (!Number.isInteger(number) || Number.isSafeInteger(number)) return number as JsonValue;
-  // JavaScript writes 1152921504606847000 with these digits, but the double is 1152921504606846976.
+  // JavaScript prints the double 1152921504606846976 as 1152921504606847000.
   return integerDigits(value) ?? (Math.abs(number as number) <= 2 ** 64 ? String(number) : number as number);
 }
 
@@ -92,7 +95,7 @@ function integerDigits(value: unknown): string | undefined {
   return value instanceof WrittenNumber ? /^(-?\d+)(?:\.0+)?$/.exec(value.text)?.[1] : undefined;
 }
 
-/** The library reads February 30 as a day in March, and "1s500ms" as one second. */
+/** Validates times here, because the library reads February 30 as a day in March, and "1s500ms" as one second. */
 function checkTime(text: string, typeName: string): void {
   if (typeName === `${GOOGLE}Duration` && !DURATION.test(text)) {
     throw new SchemaError(`invalid ${typeName} ${quoted(text)}; expected seconds such as "1.5s"`);

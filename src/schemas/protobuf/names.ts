@@ -25,7 +25,7 @@ export function resolveNames(file: FileDescriptorProto, imports: readonly DescFi
 /** The files, and their public imports. */
 export function visibleIn(files: readonly DescFile[]): ReadonlySet<DescFile> {
   const visible = new Set(files);
-  // The set grows while it is walked over.
+  // The set grows during the iteration.
   for (const { proto, dependencies } of visible) {
     const names = proto.publicDependency.map((index) => proto.dependency[index]);
     for (const imported of dependencies) if (names.includes(imported.proto.name)) visible.add(imported);
@@ -60,7 +60,7 @@ class Names {
     }
     for (const { name, value: values } of enumType) {
       this.#add(inScope(scope, name), "enum");
-      // As in C++, the values of an enum are in the scope around it.
+      // As in C++, the values of an enum belong to the scope that encloses the enum.
       for (const value of values) this.#add(inScope(scope, value.name), "value");
     }
   }

@@ -9,7 +9,10 @@ import { parseFile } from "./text/parser.ts";
 import { printFile } from "./text/print.ts";
 import { escapeString, unescapeString } from "./text/tokens.ts";
 
-/** The canonical text of a schema after `edit` has seen its messages and fields. Paths are without the package. */
+/**
+ * Calls `edit` for each message and field of a schema, and returns the resulting canonical text. Paths do not include
+ * the package.
+ */
 export function editTags(canonical: string, edit: EditTags): string {
   const file = parseFile(canonical);
   for (const message of file.messageType) visit(message, "", edit);

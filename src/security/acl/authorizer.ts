@@ -43,12 +43,15 @@ const implied: Readonly<Record<number, readonly number[]>> = {
 };
 
 export const EVERYBODY = "User:*";
-/** The size of the cache, which is cleared when full: clients choose the names in it. */
+/**
+ * The maximum size of the cache, which is cleared when full. A limit is needed, because clients choose the cached
+ * names.
+ */
 const MAX_DECISIONS = 100_000;
 
 export class Authorizer {
   readonly #rules: AuthorizerRules;
-  /** By the name of the principal, its type, and the host. */
+  /** Keyed by principal name, then principal type, then host. */
   readonly #subjects = new Map<string, Map<string, Map<string, Subject>>>();
   #acls: AclMap = new Map();
   #index: AclIndex | null = null;
@@ -120,7 +123,7 @@ export class Authorizer {
 
   #decide(subject: Subject, { resourceType, operation }: Right, name: string): boolean {
     const acls = this.#acl.about(resourceType, name);
-    // An ACL for another principal counts, too: then the resource has ACLs.
+    // The default applies only if the resource has no ACLs at all, not even for other principals.
     if (acls.length === 0) return this.#rules.allowsUnruled;
     return decidingAcl(acls.filter((acl) => isFor(acl, subject)), operation)?.permissionType ===
       PermissionType.ALLOW;
@@ -153,7 +156,10 @@ function isFor(acl: IndexedAcl, { principal, host }: Subject): boolean {
   return (acl.principal === principal || acl.principal === EVERYBODY) && matchesHost(acl.hosts, host);
 }
 
-/** The ACL that decides about an operation, among those for one client and resource: a denial, else a permission. */
+/**
+ * Picks the deciding ACL for an operation from the ACLs of one client and resource. A deny takes precedence over an
+ * allow.
+ */
 export function decidingAcl<A extends Acl>(acls: readonly A[], operation: number): A | undefined {
   const isDenial = (acl: A) => acl.permissionType === PermissionType.DENY;
   return acls.find((acl) => isDenial(acl) && (acl.operation === operation || acl.operation === Op.ALL)) ??

@@ -1,4 +1,4 @@
-/** Compares the hosts in ACLs with the addresses of clients: single ones, and ranges in CIDR form (since Kafka 4.4). */
+/** Matches client addresses against the hosts in ACLs. A host is a single address or a CIDR range (since Kafka 4.4). */
 
 import { parseIp } from "../../core/text/ip.ts";
 import { WILDCARD } from "./names.ts";

@@ -5,7 +5,10 @@ import type { Acl } from "./acl.ts";
 import { parseRange } from "./hosts.ts";
 import { AclOperation, CLUSTER_NAME, nameOf, PatternType, PermissionType, ResourceType } from "./names.ts";
 
-/** How many ACLs one request may add or remove, because they form one batch of the metadata log. */
+/**
+ * The maximum number of ACLs that one request may add or remove. It is limited because they form one batch of the
+ * metadata log.
+ */
 export const MAX_ACLS_PER_REQUEST = 10_000;
 
 /** Why an ACL is invalid. */
@@ -14,7 +17,9 @@ export interface AclProblem {
   readonly message: string;
 }
 
-/** Why an ACL cannot be added, or null. Ranges of addresses need a cluster whose nodes all support them. */
+/**
+ * Returns the reason why an ACL cannot be added, or null. Address ranges are allowed only if all nodes support them.
+ */
 export function newAclProblem(acl: Acl, options: { readonly allowsRanges: boolean }): AclProblem | null {
   const { resourceType, resourceName, patternType, principal, operation, permissionType } = acl;
   if (resourceType === ResourceType.CLUSTER && resourceName !== CLUSTER_NAME) {

@@ -1,4 +1,4 @@
-/** Reads DER, the binary encoding of certificates, as far as their names need it. */
+/** Reads DER, the binary encoding of certificates. Supports only the part that is needed to read their names. */
 
 import { DecodeError } from "../../core/errors.ts";
 
@@ -38,7 +38,7 @@ function derValue(bytes: Uint8Array): DerValue {
     for (const byte of bytes.subarray(2, 2 + lengthBytes)) length = length * 256 + byte;
   }
   const start = 2 + lengthBytes;
-  // Certificates have no lengths of more than four bytes, nor indefinite ones.
+  // In a certificate, a length field is never indefinite and never longer than four bytes.
   if (lengthBytes > 4 || first === 0x80 || start + length > bytes.length) {
     throw new DecodeError("read certificate: it is truncated");
   }

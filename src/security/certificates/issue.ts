@@ -1,6 +1,6 @@
 /**
- * Makes a certificate authority and certificates that it signs, for clusters without their own. Keys use the curve
- * P-256: every client supports it, and a handshake costs a fraction of one with RSA.
+ * Creates a certificate authority and certificates signed by it, for clusters that have none of their own. Keys use the
+ * curve P-256, because every client supports it and its handshake is much cheaper than with RSA.
  */
 
 import "reflect-metadata";
@@ -97,7 +97,7 @@ async function sealed(
   };
 }
 
-/** Nine bytes, the first of which keeps the number positive and its length the same. */
+/** Nine bytes. The first byte is fixed, which keeps the number positive and its length constant. */
 function serialNumber(): string {
   return `01${randomBytes(8).toString("hex")}`;
 }

@@ -23,7 +23,7 @@ export function isJks(bytes: Uint8Array): boolean {
 /** Throws {@link UsageError} when a password is wrong or the store is damaged. */
 export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreContent {
   const body = bytes.subarray(0, bytes.length - DIGEST_BYTES);
-  // As in Java, the certificates can be read without a password, and without the integrity check then.
+  // As in Java, the certificates can be read without a password. The integrity check is then skipped.
   if (passwords.store !== null) {
     const seal = sha1(passwordBytes(passwords.store), SEAL, body);
     if (!isSameList(seal, bytes.subarray(body.length))) {

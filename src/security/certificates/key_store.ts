@@ -15,8 +15,8 @@ export interface StoreContent {
   readonly keys: readonly string[];
   readonly certificates: readonly string[];
   /**
-   * The certificates that Java trusts: those added as trusted, and a key's own certificate, but not those of its
-   * issuers. Omitted when none is marked as trusted, which means that all are trusted.
+   * The certificates that Java trusts: those added as trusted, and a key's own certificate without its issuers. Omitted
+   * if no certificate is marked as trusted; all certificates are then trusted.
    */
   readonly trusted?: readonly string[];
 }

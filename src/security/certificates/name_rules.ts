@@ -28,7 +28,7 @@ export class NameRules {
     this.#rules = rules;
   }
 
-  /** The name that the first matching rule gives; null when none matches, and then the client is refused. */
+  /** Returns the name from the first matching rule. Returns null if no rule matches; the client is then rejected. */
   nameOf(subject: string): string | null {
     for (const rule of this.#rules) {
       const name = rule(subject);

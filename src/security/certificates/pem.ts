@@ -9,8 +9,8 @@ export interface PemBlock {
 }
 
 /**
- * The blocks of a text; text around them is ignored. In a config the lines of a block may be joined to one, or begin
- * with spaces.
+ * Finds the PEM blocks in a text and ignores the text around them. In a config, the lines of a block may be joined into
+ * one line or begin with spaces.
  */
 export function pemBlocks(text: string): PemBlock[] {
   const blocks = text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs);

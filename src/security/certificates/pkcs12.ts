@@ -1,11 +1,14 @@
-/** PKCS#12 stores (.p12, .pfx), which are also what Java calls JKS since its version 9. */
+/** PKCS#12 stores (.p12, .pfx). Since Java 9, stores that Java calls JKS also have this format. */
 
 import forge from "node-forge";
 import { UsageError } from "../../core/errors.ts";
 import type { StoreContent } from "./key_store.ts";
 import { pemOf } from "./pem.ts";
 
-/** The attribute with which Java marks certificates that were added as trusted. The library leaves unknown ones out. */
+/**
+ * The attribute with which Java marks certificates that were added as trusted. It is registered here, because the
+ * library drops unknown attributes.
+ */
 const TRUSTED = "trustedKeyUsage";
 (forge.pki.oids as Record<string, string>)["2.16.840.1.113894.746875.1.1"] = TRUSTED;
 

@@ -9,7 +9,7 @@ export interface QuotaEntity {
   readonly limits: ReadonlyMap<string, number>;
 }
 
-/** A limit, and its key: clients with the same `sharedBy` count together. */
+/** A limit and its key. Clients with the same `sharedBy` share the limit. */
 export interface AppliedLimit {
   readonly limit: number;
   readonly sharedBy: string;

@@ -93,7 +93,10 @@ export class TokenMeters extends Meters<TokenBucket> {
     return waitMs;
   }
 
-  /** Takes tokens for an older client, which cannot be refused. Returns its throttle time instead. */
+  /**
+   * Takes tokens for an older client, whose request cannot be rejected. Returns the time for which it is throttled
+   * instead.
+   */
   overdraw(client: MeasuredClient, tokens: number, nowMs: number): number {
     const found = this.find(client);
     if (found === null) return 0;

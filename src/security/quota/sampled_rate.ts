@@ -12,7 +12,7 @@ export class SampledRate {
   /** The sums of the windows, the oldest first. */
   #samples: { readonly startMs: number; sum: number }[] = [];
 
-  /** A new rate counts the time before its start as idle, up to `leastWindows`. */
+  /** A new rate treats the time before its creation as idle time, up to `leastWindows` windows. */
   constructor(windows: QuotaWindows, leastWindows = Math.max(1, windows.count - 1)) {
     this.#windows = windows;
     this.#leastWindows = leastWindows;
@@ -25,7 +25,10 @@ export class SampledRate {
     else this.#samples.push({ startMs: nowMs, sum: value });
   }
 
-  /** The idle time after which the rate is down to `limit` a second, in milliseconds; 0 when it is already. */
+  /**
+   * How long the client must be idle until the rate drops to `limit` per second, in milliseconds. Returns 0 if the rate
+   * is already within the limit.
+   */
   waitMs(limit: number, nowMs: number): number {
     this.#forget(nowMs);
     const oldestMs = this.#samples[0]?.startMs ?? nowMs;

@@ -1,4 +1,4 @@
-/** A token bucket that holds the tokens of all windows together and may be overdrawn once (KIP-599). */
+/** A token bucket whose capacity is the tokens of all windows together. It may be overdrawn once (KIP-599). */
 
 import type { QuotaWindows } from "./sampled_rate.ts";
 
@@ -11,7 +11,7 @@ export class TokenBucket {
     this.#windows = windows;
   }
 
-  /** The time until it has tokens again, in milliseconds; 0 when it does. `rate` is per second. */
+  /** The time until the bucket has tokens again, in milliseconds; 0 if it has tokens now. `rate` is per second. */
   waitMs(rate: number, nowMs: number): number {
     return Math.max(0, Math.round(-this.#fill(rate, nowMs) / rate * 1000));
   }

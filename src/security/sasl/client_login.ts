@@ -18,8 +18,8 @@ import { fromBase64, parseServerFirst, saslName, toBase64 } from "./scram/scram_
 /** A running login. */
 export interface ClientExchange {
   /**
-   * Returns the next token for the server's last one (null at the start), or null when the login is complete. Throws
-   * or rejects with an `Error` when the server is not trustworthy.
+   * Takes the server's last token (null at the start) and returns the client's next token, or null when the login is
+   * complete. Throws or rejects with an `Error` when the server is not trustworthy.
    */
   step(said: Uint8Array | null): Uint8Array | null | Promise<Uint8Array | null>;
 }
@@ -27,9 +27,9 @@ export interface ClientExchange {
 /** A mechanism, and how to start a login with it. */
 export interface ClientLogin {
   readonly mechanism: string;
-  /** The name and password to log in with; null or left out for credentials that the login has itself. */
+  /** The name and password to log in with. Null or omitted if the login supplies its own credentials. */
   readonly who?: PasswordLogin | null;
-  /** `server` is the broker, where the client knows it. */
+  /** `server` is the broker's address, if the client knows it. */
   begin(server?: Address): ClientExchange;
   /**
    * Switches to another mechanism after the server has refused the requested one; false when there is none. Throws an
@@ -48,7 +48,7 @@ export interface RefusedMechanism {
 export interface PasswordLogin {
   readonly user: string;
   readonly password: string;
-  /** Whether they are the id and the HMAC of a delegation token (KIP-48). */
+  /** Whether the name and password are the id and the HMAC of a delegation token (KIP-48). */
   readonly isToken?: boolean;
 }
 
@@ -61,7 +61,10 @@ export function plainLogin(who: PasswordLogin): ClientLogin {
   };
 }
 
-/** More iterations than any Kafka user has: a server that asks for more only wastes processor time. */
+/**
+ * This limit is above the iteration count of any Kafka user. A server that requests more would only waste processor
+ * time.
+ */
 const MAX_CLIENT_ITERATIONS = 100 * MAX_ITERATIONS;
 const NONCE_BYTES = 18;
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });

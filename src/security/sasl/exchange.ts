@@ -17,7 +17,7 @@ export type SaslStep =
   /** The client must respond to `token`. */
   | { readonly type: "challenge"; readonly token: Uint8Array }
   | { readonly type: "accepted"; readonly token: Uint8Array; readonly login: SaslLogin }
-  /** `message` goes to the client, so it contains neither secrets nor whether the user exists. */
+  /** `message` is sent to the client, so it must not contain secrets or reveal whether the user exists. */
   | {
     readonly type: "refused";
     readonly message: string;

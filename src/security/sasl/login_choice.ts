@@ -17,7 +17,7 @@ export function passwordLogin(
   return scram === undefined ? null : scramLogin(scram.name, login, (length) => random.bytes(length));
 }
 
-/** The login that a JAAS entry and the configs beside it describe; null when something is missing. */
+/** Builds a login from a JAAS entry and the related configs. Returns null if a required setting is missing. */
 export function configuredLogin(
   mechanism: string,
   jaas: JaasEntry | null,

@@ -18,11 +18,11 @@ export interface LoginState {
   readonly mechanism: string | null;
   /** Whether tokens come without a request header, as after version 0 of the handshake. */
   readonly isBare: boolean;
-  /** The last successful login, whose principal the next one must have; null before the first. */
+  /** The last successful login; null before the first. The next login must have the same principal. */
   readonly login: SaslLogin | null;
   /** When the client must re-authenticate, in monotonic milliseconds; null for never. */
   readonly endsMs: number | null;
-  /** When it last started to re-authenticate. */
+  /** When the client last started to re-authenticate. */
   readonly againMs: number | null;
   /** Why the running exchange must fail, whatever the client sends; null when it can succeed. */
   readonly flaw: string | null;
@@ -46,9 +46,9 @@ export interface LoginRules {
 }
 
 export type LoginEvent =
-  /** A request that is neither of those below. */
+  /** Any request other than the types below. */
   | { readonly type: "request"; readonly api: string; readonly nowMs: number }
-  /** ApiVersions before the login; `isServed` unless it was answered with an error. */
+  /** An ApiVersions request before the login. `isServed` is false if the response was an error. */
   | { readonly type: "versions"; readonly isServed: boolean }
   | {
     readonly type: "handshake";
@@ -68,11 +68,14 @@ export type LoginEffect =
   | { readonly type: "begin"; readonly mechanism: string }
   /** Pass the token to the exchange. */
   | { readonly type: "evaluate" }
-  /** Respond with a token. `sessionMs` is the lifetime of the session: 0 for ever, or not authenticated yet. */
+  /**
+   * Respond with a token. `sessionMs` is the lifetime of the session; 0 means that it never expires or that the client
+   * is not authenticated yet.
+   */
   | { readonly type: "answer"; readonly token: Uint8Array; readonly sessionMs: number }
   /** Respond that this request is not allowed in this phase, and continue. */
   | { readonly type: "decline" }
-  /** Respond with the mechanisms, because the chosen one is not among them, and close. */
+  /** The chosen mechanism is not enabled: respond with the enabled mechanisms and close the connection. */
   | { readonly type: "mechanisms"; readonly reason: string }
   /** Respond with `message` and close; `reason` is for the log. */
   | { readonly type: "refuse"; readonly message: string; readonly reason: string }
@@ -126,7 +129,7 @@ function onHandshake(
     return close(state, "unexpected SaslHandshake request during authentication");
   }
   if (state.phase === "open") {
-    // A session without an end needs no re-authentication.
+    // A session that never expires needs no re-authentication.
     const isTooSoon = state.againMs !== null && nowMs - state.againMs < MIN_REAUTHENTICATION_INTERVAL_MS;
     if (state.endsMs === null || isTooSoon) return { state, effect: { type: "decline" } };
   }

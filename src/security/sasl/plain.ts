@@ -11,7 +11,7 @@ const USER_PREFIX = "user_";
 export type CheckPassword = (user: string, password: string) => boolean | Promise<boolean>;
 
 const EMPTY = new Uint8Array(0);
-/** A separate decoder, because the one for names caches decoded strings, and this is a password. */
+/** Uses a separate decoder, because the decoder for names caches strings, and a password must not be cached. */
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Kafka's rule: the authorization id is empty or the user's own name. */

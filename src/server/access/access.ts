@@ -63,7 +63,10 @@ export class Access {
     this.#authorizer?.useAcls(acls);
   }
 
-  /** The objects that decisions about a client depend on; callers may cache a decision while these are the same. */
+  /**
+   * Returns the objects on which authorization decisions for a client depend. Callers may cache a decision until one of
+   * these objects changes.
+   */
   basisOf({ connection }: Asker): readonly unknown[] {
     return this.#authorizer === null
       ? NO_BASIS
@@ -116,7 +119,9 @@ export class Access {
   }
 }
 
-/** The operations that the client may do on the cluster; nothing for a client that may not describe the cluster. */
+/**
+ * The operations that the client may do on the cluster. A client without permission to describe the cluster gets none.
+ */
 export function clusterOperations(access: Access, asker: Asker): number {
   return access.allows(asker, ClusterRight.DESCRIBE) ? access.operations(asker, ResourceType.CLUSTER) : 0;
 }

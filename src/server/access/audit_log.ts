@@ -51,7 +51,7 @@ const resourceTypes: Readonly<Record<number, string>> = {
   32: "group",
 };
 
-/** What the requests of each API have changed, by API key. */
+/** For each API key, a function that lists the changes that a request made. */
 const changes: Readonly<Record<number, Changed>> = {
   19: (_, { topics }) => done(topics, ({ name }: Item & { name: string }) => name),
   20: (_, { responses }) => done(responses, ({ name }: Item & { name: string }) => name),

@@ -39,7 +39,7 @@ const needs: Readonly<Record<number, Need>> = {
   32: { rights: GroupRight, error: failed(ErrorCode.GROUP_AUTHORIZATION_FAILED, "Group"), isNamed: true },
 };
 
-/** The error for a client that lacks the permission; null when it has it. */
+/** Returns the authorization error, or null if the client has the permission. */
 export function configsError(
   access: Access,
   asker: Asker,

@@ -14,7 +14,7 @@ import { defaultPrincipalData } from "../../protocol/records/principal.ts";
 import type { Principal } from "../../security/principal.ts";
 import type { ConnectionInfo } from "../handlers.ts";
 
-/** The version of a serialized principal, which precedes it. There is only one. */
+/** The version number that precedes a serialized principal. Only one version exists. */
 const PRINCIPAL_VERSION = 0;
 const NO_ADDRESS = new Uint8Array(4);
 
@@ -33,11 +33,11 @@ export function describeClient(
   return { requestPrincipal: writer.written, clientHostAddress: parseIp(remote.host) ?? NO_ADDRESS };
 }
 
-/** The connection of a broker with the principal and address of its client. */
+/** Wraps the connection of a forwarding broker, but reports the principal and address of the original client. */
 export class ForwardedConnection implements ConnectionInfo {
   readonly principal: Principal;
   readonly remote: Address;
-  /** The client has logged in to its broker. */
+  /** No login is needed here, because the client has already logged in to the forwarding broker. */
   readonly gate = null;
   readonly #carrier: ConnectionInfo;
 

@@ -16,7 +16,7 @@ const TIMEOUT_MS = 60_000;
 export type NameCertificate = (certificate: Uint8Array | null) => Principal | null;
 
 /**
- * Waits for the handshake. `name` is null where a SASL login follows. Rejects with `NetworkError`, whose code is "tls"
+ * Waits for the handshake. `name` is null if a SASL login follows. Rejects with `NetworkError`, whose code is "tls"
  * when the client caused the failure.
  */
 export async function shakeHands(

@@ -184,7 +184,8 @@ export class LoginGate {
   async #leave<Answer>(answer: Answer, reason: string): Promise<Answer> {
     this.#tools.stats.loginsRefused++;
     this.#report(reason);
-    // Let the connection register this request first, because it closes immediately if no request is in progress.
+    // Yields so that the connection registers this request first. Otherwise the connection would see no request in
+    // progress and close immediately.
     await Promise.resolve();
     this.#connection.drain();
     await this.#tools.timers.sleep(this.#listener.refusalDelayMs);

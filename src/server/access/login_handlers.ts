@@ -1,5 +1,5 @@
 /**
- * The SaslHandshake (17) and SaslAuthenticate (36) handlers of all listeners. When no login is expected, they answer
+ * The SaslHandshake (17) and SaslAuthenticate (36) handlers of all listeners. When no login is expected, they return
  * ILLEGAL_SASL_STATE, as in Kafka.
  */
 

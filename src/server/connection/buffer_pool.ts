@@ -19,7 +19,10 @@ export class BufferPool {
   readonly #buffers: Uint8Array<ArrayBuffer>[] = [];
   readonly #writers: ByteWriter[] = [];
   #writerBytes = 0;
-  /** The minimum number of free buffers and writers since the last {@link trim}; that many were not needed. */
+  /**
+   * The lowest counts of free buffers and writers since the last {@link trim}. That many were never used in this
+   * period.
+   */
   #unneededBuffers = 0;
   #unneededWriters = 0;
 

@@ -52,9 +52,9 @@ export interface ConnectionShared extends ReaderTools, ResponseTools, FailureToo
   readonly login: ListenerLogin | null;
   /** Maps client certificates to principals; null if certificates do not authenticate. */
   readonly name?: NameCertificate | null;
-  /** Limits how many clients log in or leave in one turn of the event loop; no limit without it. */
+  /** Limits how many clients log in or leave in one turn of the event loop. If omitted, there is no limit. */
   readonly newcomers?: TurnGate;
-  /** Limits how many connections one turn of the event loop serves; no limit without it. */
+  /** Limits how many connections one turn of the event loop serves. If omitted, there is no limit. */
   readonly fairTurns?: FairTurns | null;
   readonly maxRequestBytes: number;
   /** How many requests of one connection may be in progress. */
@@ -89,10 +89,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly #received: ReceiveBuffer;
   readonly #reader: RequestReader;
   readonly #responses: ResponseQueue;
-  /** The number of requests in progress that others have to wait for. They are all of one API, {@link #awaitedKey}. */
+  /** The number of requests in progress that block other requests. They all belong to one API, {@link #awaitedKey}. */
   #awaited = 0;
   #awaitedKey = -1;
-  /** Why the reader waits; null while it does not. */
+  /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
   /** The permission granted to the next request after it had to wait. */
   #granted: "login" | "turn" | null = null;
@@ -103,7 +103,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether to close as soon as the client has logged in. */
   #closesAfterLogin = false;
   /**
-   * The number of readers of the current request's bytes, and whether to drop the request when the last one is done.
+   * How many readers still use the bytes of the current request, and whether to drop the request when the last reader
+   * is done.
    */
   #requestReaders = 0;
   #isDropLate = false;
@@ -163,7 +164,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       this.#isDropLate = false;
       this.#reader.dropFrame();
     }
-    // One turn covers all requests that a client has sent.
+    // One turn covers all requests that the client has sent so far.
     let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
     while (!this.closed && !this.isDraining) {
       if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
@@ -270,8 +271,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
 
   /**
    * Logs that a handler failed, and returns false if the connection must close. As in Kafka, a client that sent an
-   * invalid request or failed to log in is disconnected. While the server is stopping, errors close the connection too:
-   * the client then tries another broker, whereas an error code would be final.
+   * invalid request or failed to log in is disconnected. While the server is stopping, any error closes the connection.
+   * The client then tries another broker, whereas it would treat an error code as final.
    */
   survives(error: unknown, api: Api): boolean {
     if (error instanceof DecodeError || this.isDraining || this.gate?.isUnderWay === true) return false;
@@ -296,7 +297,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#end(permission);
   }
 
-  /** Removes an obstacle, and wakes the reader if it waits for that one. The reader then checks for others. */
+  /**
+   * Removes an obstacle. If the reader is waiting for this obstacle, it is woken and then checks for other obstacles.
+   */
   #end(obstacle: Obstacle): void {
     if (this.#obstacle !== obstacle) return;
     this.#obstacle = null;

@@ -1,4 +1,6 @@
-/** Logs why a request failed or a connection was closed: errors of clients as warnings, our own as errors. */
+/**
+ * Logs why a request failed or a connection was closed. Client errors are logged as warnings, server errors as errors.
+ */
 
 import type { BoundedLog } from "../../core/bounded_log.ts";
 import { messageOf } from "../../core/errors.ts";

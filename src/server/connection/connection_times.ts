@@ -1,6 +1,6 @@
 /**
- * The times of a connection's last activity, in monotonic milliseconds. Its parts share this object, to read the clock
- * less often.
+ * The times of a connection's last activity, in monotonic milliseconds. The components of a connection share this
+ * object, so that they read the clock less often.
  */
 export interface ConnectionTimes {
   /** The time as last read in this turn of the event loop. */

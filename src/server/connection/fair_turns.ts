@@ -1,8 +1,9 @@
 /**
- * Shares the event loop between connections. A turn of the loop serves all connections that have sent requests, until
- * it takes too long; the rest wait for the next turns, in their order. So hundreds of requests for megabytes do not
- * delay one small request. Small requests of clients that have read their responses go first. Large requests, new
- * clients and slow readers go after them, but each turn serves at least one of them, so that they cannot starve.
+ * Shares the event loop between connections. A turn of the loop serves the connections that have sent requests. When
+ * the turn takes too long, the remaining connections queue for the next turns. This way, hundreds of requests for
+ * megabytes do not delay one small request. Small requests of clients that have read their responses go first. Large
+ * requests, new clients and slow readers go after them, but each turn serves at least one of these, so that they cannot
+ * starve.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -14,7 +15,9 @@ const MAX_TURN_MS = 12;
 const CHECK_INTERVAL_MS = 3;
 /** The minimum number of connections served per turn, however long that takes. */
 const MIN_CONNECTIONS_PER_TURN = 8;
-/** After a long turn, the next turns serve only that turn's number of connections divided by this value. */
+/**
+ * After a long turn, the next turns serve fewer connections: the number served in the long turn, divided by this value.
+ */
 const TURN_FRACTION = 4;
 
 export class FairTurns {
@@ -33,8 +36,8 @@ export class FairTurns {
   }
 
   /**
-   * Whether a connection may be served at `nowMs`; if not, `wake` is called later. `isFirst` marks a small request from
-   * a client that has had responses before and has read them all.
+   * Whether a connection may be served at `nowMs`; if not, `wake` is called later. `isFirst` gives priority to a small
+   * request from a client that has received responses and has read them all.
    */
   mayServe(nowMs: number, isFirst: boolean, wake: () => void): boolean {
     if (!this.#isCounting) {

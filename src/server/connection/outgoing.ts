@@ -1,6 +1,6 @@
 /**
  * Writes responses that refer to records instead of containing them. Large ranges of records are not copied into the
- * writer: they go to the socket from the buffer that they were read into or, where the network can, from their file.
+ * writer. They go to the socket directly from their read buffer, or from their file if the network supports that.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -10,7 +10,7 @@ import type { Connection } from "../../platform/network/network.ts";
 
 const EMPTY = new Uint8Array(0);
 
-/** Which data a writer may refer to instead of copying it, for `stream`. */
+/** Returns the kinds of data that a writer for `stream` may reference instead of copying. */
 export function holdingFor(stream: Connection): ByteWriter["holding"] {
   if (stream.writeFile === undefined) return "memory";
   return stream.copiesFiles === true ? "memory, else files" : "memory and files";

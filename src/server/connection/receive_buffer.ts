@@ -1,8 +1,8 @@
 /**
  * The bytes that a connection has received and not yet handled. A frame is an int32 length and that many bytes. The
- * buffer is reused for every read. For a large frame it grows only when part of the frame has arrived, so that a length
- * alone never allocates much, and shrinks afterwards. Some networks deliver chunks in memory of their own ({@link
- * ReceiveBuffer.accept}): frames are read there without a copy, except one that spans two chunks.
+ * buffer is reused for every read. For a large frame, it grows only after part of the frame has arrived, so that a
+ * length alone never causes a large allocation. It shrinks afterwards. Some networks deliver chunks in their own memory
+ * ({@link ReceiveBuffer.accept}). Frames are then read in place; only a frame that spans two chunks is copied.
  */
 
 import { ByteReader } from "../../core/bytes/bytes.ts";
@@ -14,10 +14,11 @@ import { BufferPool } from "./buffer_pool.ts";
 const INITIAL_BYTES = 4096;
 /** The largest size that a connection keeps between frames, in bytes. */
 const NORMAL_BYTES = 64 * 1024;
-/** The size while a client sends faster than the buffer is emptied, in bytes. It allows fewer, larger reads. */
+/** The buffer size, in bytes, while a client sends faster than the buffer is emptied. It allows fewer, larger reads. */
 const BUSY_BYTES = 512 * 1024;
 /**
- * A frame up to this size gets its whole buffer at once; a larger frame gets it once half this many bytes have arrived.
+ * For a frame up to this size, the whole buffer is allocated at once. For a larger frame, it is allocated once half
+ * this many bytes have arrived.
  */
 const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
 /** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
@@ -31,7 +32,10 @@ const MIN_FRAME_BYTES = 8;
 export class ReceiveBuffer {
   /** The bytes that frames are views of. */
   bytes: Uint8Array<ArrayBuffer> = EMPTY;
-  /** The reusable buffer while {@link bytes} is a chunk; null while {@link bytes} is the reusable buffer. */
+  /**
+   * Holds the reusable buffer while {@link bytes} points to a chunk. Null while {@link bytes} is itself the reusable
+   * buffer.
+   */
   #own: Uint8Array<ArrayBuffer> | null = null;
   /** Reads the frame that {@link nextFrame} has found. */
   readonly frame: ByteReader = new ByteReader(EMPTY);
@@ -57,8 +61,9 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Takes bytes of a chunk, starting at `from`, and returns how many: all, or those that complete a partial frame. Call
-   * it again for the rest when {@link nextFrame} has returned false. The chunk belongs to this buffer from now on.
+   * Takes bytes from a chunk, starting at `from`, and returns their count. It takes all bytes, or only those that
+   * complete a partial frame. Call it again for the rest after {@link nextFrame} has returned false. This buffer takes
+   * ownership of the chunk.
    */
   accept(chunk: Uint8Array<ArrayBuffer>, from = 0): number {
     const held = this.#to - this.#from;
@@ -81,9 +86,9 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Copies the rest of a chunk, which is the start of a frame, into the reusable buffer, so that the large chunk can be
-   * freed. With `isHeldBack`, the rest of the frame is not read yet and needs no space. Returns true if the chunk
-   * itself becomes the reusable buffer, because most of it is unread.
+   * Copies the partial frame at the end of a chunk into the reusable buffer, so that the large chunk can be freed.
+   * `isHeldBack` means that the rest of the frame will not be read yet, so no space is reserved for it. If most of the
+   * chunk is unread, the chunk itself becomes the reusable buffer and the result is true.
    */
   leaveChunk(isHeldBack = false): boolean {
     if (this.#own === null) return false;
@@ -144,7 +149,7 @@ export class ReceiveBuffer {
     return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
   }
 
-  /** The missing bytes of the frame at the front; 0 while its length is not known. */
+  /** How many bytes of the first frame are still missing; 0 while its length is unknown. */
   get missingBytes(): number {
     const held = this.#to - this.#from;
     return held < 4 ? 0 : Math.max(0, 4 + this.frameLength - held);
@@ -196,7 +201,7 @@ export class ReceiveBuffer {
   #wantedBytes(held: number, capacity: number): number {
     const frameBytes = held >= 4 ? 4 + this.frameLength : 0;
     if (frameBytes > capacity) {
-      // Growing step by step would touch and copy several times as much memory.
+      // Grows in at most two steps. Growing gradually would touch and copy several times as much memory.
       return held < TRUSTED_BYTES / 2 ? Math.min(frameBytes, TRUSTED_BYTES) : frameBytes;
     }
     if (this.#lastReadFilled && capacity < BUSY_BYTES) {
@@ -223,7 +228,10 @@ export class ReceiveBuffer {
   }
 }
 
-/** Names the other protocol that the client uses, if the first four bytes show it; otherwise an empty string. */
+/**
+ * Detects from the first four bytes that the client uses another protocol, and names it. Returns an empty string if
+ * none is detected.
+ */
 function otherProtocol(length: number): string {
   // A handshake record of TLS 1.0 to 1.3.
   if (length >> 8 === 0x160301 || length >> 8 === 0x160303) return ": the client uses TLS";

@@ -1,6 +1,6 @@
 /**
  * Reads from the socket of one connection into the {@link ReceiveBuffer}, and lets the connection handle each complete
- * frame. It continues when the connection has handled them and there is memory for the next large request.
+ * frame. Reading continues when the frames are handled and memory is available for the next large request.
  */
 
 import type { BoundedLog } from "../../core/bounded_log.ts";
@@ -18,7 +18,8 @@ import {
 } from "../limits/request_memory.ts";
 
 /**
- * If at least this many bytes of a frame are missing, they are read directly into place, if the network supports it.
+ * If at least this many bytes of a frame are missing, they are read directly into the frame's buffer. This needs
+ * support from the network.
  */
 const DIRECT_READ_BYTES = 64 * 1024;
 /** The maximum size of one read, in bytes. Touching a megabyte of new memory can take a few milliseconds. */
@@ -29,7 +30,7 @@ export interface ReaderTools {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly refusals: BoundedLog;
-  /** Limits the memory of large requests; there is no limit without it. */
+  /** Limits the memory of large requests. If omitted, there is no limit. */
   readonly memory?: RequestMemory | null;
 }
 
@@ -41,8 +42,8 @@ export interface FrameHandler {
   /** Its client's address, for the log. */
   readonly client: string;
   /**
-   * Handles the complete frames in the buffer; false when the next one has to wait. `isLast` is false when more data
-   * that have arrived follow at once.
+   * Handles the complete frames in the buffer. Returns false if the next frame has to wait. `isLast` is false when more
+   * received data follow immediately.
    */
   handleFrames(isLast?: boolean): boolean;
   /** Resolves when the next frame may be handled, or the connection is closed. */
@@ -58,7 +59,7 @@ export class RequestReader implements Sender {
   readonly #handler: FrameHandler;
   readonly #tools: ReaderTools;
   readonly #times: ConnectionTimes;
-  /** The last chunk, while part of it has to wait, and how much of it was consumed. */
+  /** The last chunk, kept while part of it is waiting to be handled, and the number of bytes consumed from it. */
   #chunk: Uint8Array<ArrayBuffer> | null = null;
   #chunkAt = 0;
   /** The memory of the request that is arriving; null for a small one. */
@@ -106,7 +107,7 @@ export class RequestReader implements Sender {
   }
 
   giveUp(heldBytes: number): void {
-    // A complete request waits for earlier ones, not for its client.
+    // A complete request is not stalled by its client: it is only waiting for earlier requests.
     if (this.#received.missingBytes === 0) return;
     this.#tools.refusals.write("warn", "closed a connection that stalled in the middle of a request", {
       client: this.#handler.client,
@@ -138,8 +139,8 @@ export class RequestReader implements Sender {
   }
 
   /**
-   * Handles a chunk at once; false when a frame has to wait, or when the rest of a large frame should be read
-   * directly into its place.
+   * Handles a chunk immediately. Returns false if a frame has to wait, or if the rest of a large frame should be read
+   * directly into its buffer.
    */
   readonly #onChunk = (chunk: Uint8Array<ArrayBuffer>): boolean => {
     try {
@@ -166,7 +167,7 @@ export class RequestReader implements Sender {
     if (!isKept && chunk.length > COPIED_BYTES) chunk.buffer.transfer(0);
   }
 
-  /** Whether to read the rest of a frame directly into its place. */
+  /** Whether to read the rest of a frame directly into its buffer. */
   get #isLargeMissing(): boolean {
     return this.#stream.readNow !== undefined && this.#received.missingBytes >= DIRECT_READ_BYTES;
   }
@@ -182,7 +183,8 @@ export class RequestReader implements Sender {
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
       if (this.#lacksMemory()) yield this.#memory();
-      // Ordinary requests arrive complete; with Bun, waiting would delay the chunks behind them to another turn.
+      // Yields only for very large requests. Ordinary requests arrive complete, and with Bun a wait would delay the
+      // following chunks to another turn.
       if (this.#received.missingBytes > MAX_READ_BYTES) yield;
     }
   }

@@ -27,7 +27,7 @@ export interface PendingResponse extends Omit<Dispatched, "result">, RequestTime
   encodedMs: number;
   body: unknown;
   ready: boolean;
-  /** Whether it is encoded alone and in steps. */
+  /** Whether the response is encoded separately and in steps. */
   isLong: boolean;
 }
 
@@ -112,7 +112,8 @@ export class ResponseQueue {
   }
 
   /**
-   * Writes the responses that are next in order, as far as the socket takes them; {@link #writeRest} continues later.
+   * Writes the next responses in order, as many bytes as the socket accepts. {@link #writeRest} writes the remainder
+   * later.
    */
   #writeReady(): void {
     while (this.#pending[0]?.ready === true && !this.#connection.closed) {
@@ -150,7 +151,7 @@ export class ResponseQueue {
     return count;
   }
 
-  /** Encodes a long response in steps, between which other connections are served, and writes it. Never rejects. */
+  /** Encodes a long response in steps and writes it. Other connections are served between the steps. Never rejects. */
   async #writeLong(pending: PendingResponse): Promise<void> {
     this.#writing = true;
     const writer = this.#tools.buffers.acquireWriter();
@@ -170,7 +171,8 @@ export class ResponseQueue {
   }
 
   /**
-   * Writes the bytes that the socket did not take at once, then the responses that are ready by then. Never rejects.
+   * Writes the bytes that the socket did not accept immediately, then the responses that have become ready meanwhile.
+   * Never rejects.
    */
   async #writeRest(writer: ByteWriter, count: number, done: number): Promise<void> {
     this.#writing = true;

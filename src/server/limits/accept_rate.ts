@@ -1,6 +1,6 @@
 /**
- * Limits how many connections the broker and each of its listeners accept per second (KIP-612). Connections above the
- * limit are not refused: they wait in their order, as in Kafka.
+ * Limits how many connections the broker and each of its listeners accept per second (KIP-612). As in Kafka,
+ * connections above the limit are queued, not refused.
  */
 
 import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rate.ts";
@@ -23,7 +23,10 @@ export class AcceptRate {
     this.#limits = limits;
   }
 
-  /** Counts a connection; returns how long it must wait before it is served, in milliseconds: at most one window. */
+  /**
+   * Counts a connection. Returns how long it must wait before it is served, in milliseconds. The wait is at most one
+   * window.
+   */
   take(listener: string, nowMs: number): number {
     const limits = this.#limits(listener);
     return Math.max(this.#record(null, limits.broker, nowMs), this.#record(listener, limits.listener, nowMs));

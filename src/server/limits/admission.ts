@@ -1,7 +1,7 @@
 /**
- * Decides which connections a server accepts when it reaches its limits. Other brokers may always connect: without
- * their fetches, replicas would fall out of sync while the load is high. So a few connections above the limits may send
- * their first request, which shows whether they come from brokers.
+ * Decides which connections a server accepts when it reaches its limits. Other brokers may always connect, because
+ * replicas would fall out of sync under high load if they could not fetch. To recognize brokers, the server lets a few
+ * connections above the limits send their first request.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";

@@ -1,6 +1,6 @@
 /**
- * Enforces the quotas of clients for produce, fetch and request time. The response is sent at once and tells the client
- * its throttle time. For that time the server reads nothing from the connection, whether or not the client pauses
+ * Enforces the quotas of clients for produce, fetch and request time. The response is sent immediately and contains the
+ * throttle time. During that time the server reads nothing from the connection, whether or not the client pauses
  * (KIP-219).
  */
 
@@ -84,7 +84,7 @@ export class ClientQuotas {
     };
   }
 
-  /** Calls the handler and measures what its client used. */
+  /** Calls the handler and measures the client's usage. */
   *#measure({ api, handle }: Handler, request: unknown, context: RequestContext): Steps<unknown> {
     // The bytes of the request are only valid until the handler waits.
     const sentBytes = api.key === produce.key ? producedBytes(request as ProduceRequest) : 0;
@@ -102,7 +102,7 @@ export class ClientQuotas {
   #settle({ api, context, sentBytes, busyMs }: Done, body: unknown): unknown {
     const nowMs = this.#clock.monotonicMs();
     const client = clientOf(context);
-    // Percent of one processor: 10 ms are 1% of a second. No throttle time is longer than a window.
+    // Converts to percent of one processor: 10 ms are 1% of a second. The throttle time is capped at one window.
     const waitForTimeMs = Math.min(
       this.requestTime.record(client, busyMs / 10, nowMs),
       this.#windows.sizeMs,

@@ -58,7 +58,7 @@ export class ConnectionQuota {
     if (this.#limits.size === 0) this.#rates.clear();
   }
 
-  /** Counts a connection; returns after how many milliseconds to close it, or 0 when it may stay. */
+  /** Counts a connection. Returns the delay in milliseconds before it must be closed, or 0 if it may stay open. */
   take(host: string, nowMs: number): number {
     if (this.#limits.size === 0) return 0;
     const address = canonicalHost(host);

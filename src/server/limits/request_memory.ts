@@ -1,8 +1,8 @@
 /**
- * Limits the memory of large requests while they arrive (`queued.max.request.bytes`). Above the limit a new request is
- * not read until others are done; small requests wait for a shorter time than large ones. While requests wait, clients
- * that have stopped in the middle of a request are disconnected. Ordinary requests have a limit of their own, so they
- * never wait for the few very large ones.
+ * Limits the memory of large requests while they arrive (`queued.max.request.bytes`). Above the limit, a new request is
+ * not read until others are done. Small requests wait less than large requests. While requests wait, clients that have
+ * stalled in the middle of a request are disconnected. Ordinary requests have a separate limit, so they never wait for
+ * the few very large requests.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
@@ -16,14 +16,17 @@ const ORDINARY_SHARE = 0.25;
 /** How long a client may send nothing in the middle of a request while others wait, in milliseconds. */
 const STALL_TIMEOUT_MS = 3_000;
 const CHECK_INTERVAL_MS = 1_000;
-/** Small requests may overtake large ones: a request counts as one millisecond later per this many bytes. */
+/**
+ * Lets small requests overtake large requests: in the queue, a request is moved back by one millisecond per this many
+ * bytes of its size.
+ */
 const BYTES_PER_MS = 10 * 1024;
 
 /** The connection that a request comes over. */
 export interface Sender {
   /** When the client last sent data, or when the server last paused reading from it, in monotonic milliseconds. */
   readonly lastActiveMs: number;
-  /** Closes the connection, because others wait for the memory of its request. */
+  /** Closes the connection, because other requests are waiting for the memory that its request holds. */
   giveUp(heldBytes: number): void;
 }
 
@@ -37,7 +40,10 @@ export interface MemoryClaim {
   wake: (() => void) | null;
 }
 
-/** The requests of one size class. The next one is granted its memory while those in progress are below the limit. */
+/**
+ * The requests of one size class. The next request is granted memory only while the requests in progress use less than
+ * the limit.
+ */
 class SizeClass {
   readonly granted = new Set<MemoryClaim>();
   readonly waiting = new Set<MemoryClaim>();
@@ -72,7 +78,7 @@ class SizeClass {
   }
 }
 
-/** The claim that is granted next; `claims` has at least one. */
+/** Returns the claim to grant next. `claims` must not be empty. */
 function firstOf(claims: Iterable<MemoryClaim>): MemoryClaim {
   let first: MemoryClaim | undefined;
   for (const claim of claims) if (first === undefined || claim.turnMs < first.turnMs) first = claim;
@@ -122,7 +128,8 @@ export class RequestMemory {
     this.#timer ??= timers.after(CHECK_INTERVAL_MS, () => {
       this.#timer = null;
       const nowMs = clock.monotonicMs();
-      // After a long turn of the event loop, clients may have sent data that are not read yet.
+      // Skips the check if the timer fired late. After a long turn of the event loop, clients may have sent data that
+      // are not read yet.
       if (nowMs - dueMs < CHECK_INTERVAL_MS) this.#dropStalled(nowMs - STALL_TIMEOUT_MS);
       if (this.#ordinary.waiting.size + this.#large.waiting.size > 0) this.#watch();
     });

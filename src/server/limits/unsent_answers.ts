@@ -1,7 +1,8 @@
 /**
- * Limits the memory of responses that clients do not read (`queued.max.response.bytes`): one slow reader needs little,
- * but hundreds need a lot. The less memory is left, the fewer records a response contains. Above the limit, connections
- * that have read nothing for some seconds are closed; above twice the limit, also those that have waited longest.
+ * Limits the memory of responses that clients do not read (`queued.max.response.bytes`). One slow reader needs little
+ * memory, but hundreds need a lot. As memory runs low, responses contain fewer records. Above the limit, connections
+ * that have read nothing for some seconds are closed. Above twice the limit, the connections that have waited longest
+ * are closed, too.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
@@ -40,7 +41,7 @@ export class UnsentAnswers {
     return Math.max(MIN_ANSWER_BYTES, (this.#maxBytes - this.#bytes) * SHARE_OF_ROOM);
   }
 
-  /** Adds a response, which counts until it is removed, and returns it. */
+  /** Adds a response and returns it. It counts toward the limit until it is removed. */
   add(answer: UnsentAnswer): UnsentAnswer {
     this.#answers.add(answer);
     this.#bytes += answer.bytes;

@@ -1,6 +1,6 @@
 /**
  * The ApiVersions handler (18). It is built from the handler table that it describes, so the two cannot differ. KIP-35,
- * KIP-511 (client name and version), KIP-584 (features), KIP-1242 (clients that reached another node than intended).
+ * KIP-511 (client name and version), KIP-584 (features), KIP-1242 (clients that reached the wrong node).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -31,7 +31,7 @@ export interface Features {
 /** The software name of Sluice's own client. */
 const OWN_CLIENT = "sluice";
 
-/** What KIP-511 allows as a client's software name and version. */
+/** The pattern that KIP-511 allows for a client's software name and version. */
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
 /** The responding node. From v5 a client can specify the node that it expects, and other nodes return an error. */
@@ -55,8 +55,8 @@ function versionsErrorCode(
 }
 
 /**
- * A handler table of `handlers`, the login handlers, and the ApiVersions handler that describes it. Without `servedBy`, as
- * on the listeners of controllers, clients that expect another node are not refused.
+ * Builds a handler table from `handlers`, the login handlers, and an ApiVersions handler that describes the table. If
+ * `servedBy` is null, as on controller listeners, clients that expect another node are not rejected.
  */
 export function handlerTable(
   handlers: readonly Handler[],

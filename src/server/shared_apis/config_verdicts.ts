@@ -1,5 +1,6 @@
 /**
- * Handles a request to alter configs in which this node decides some resources and the controller decides the others.
+ * Handles a request to alter configs. This node decides on some of its resources, and the controller decides on the
+ * others.
  */
 
 import type { alterConfigs, AlterConfigsResponse } from "../../protocol/messages/33_alter_configs.ts";
@@ -15,7 +16,7 @@ export type AlteredResource = AlterRequest["resources"][number];
 /** The result for one resource. */
 export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "errorMessage">;
 
-/** Combines the verdicts with the answers of `ask` for all other resources, in the order of the request. */
+/** Combines the local verdicts with the results that `ask` returns for all other resources, in request order. */
 export async function withVerdicts<R extends AlterRequest>(
   request: R,
   verdicts: ReadonlyMap<AlteredResource, Verdict>,

@@ -89,7 +89,10 @@ function describeRow(
   request: DescribeConfigsRequest & { readonly apiVersion: number },
 ): Result["configs"][number] {
   const hasRoom = isFlexible(describeConfigs.response, request.apiVersion);
-  /** Early API versions limit the string length, so a longer value, from a file or an older node, is omitted. */
+  /**
+   * Early API versions limit the string length, so a longer value is omitted. Such a value can come from a file or an
+   * older node.
+   */
   const shown = (value: string | null) => value === null || hasRoom || fitsString(value) ? value : null;
   return {
     name: row.name,

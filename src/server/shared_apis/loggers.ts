@@ -46,7 +46,8 @@ export function loggersVerdict(
   const { resourceType, resourceName } = resource;
   if (resourceType !== BROKER_LOGGER) return null;
   const configs = resource.configs.flatMap((one) => "configOperation" in one ? [one] : []);
-  // AlterConfigs replaces all configs of a resource, which loggers do not support: the controller refuses it.
+  // AlterConfigs replaces all configs of a resource, which loggers do not support. Such a request is left to the
+  // controller, which rejects it.
   if (configs.length < resource.configs.length) return null;
   const error = configsError(node.access, asker, {
     resourceType,

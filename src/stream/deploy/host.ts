@@ -21,16 +21,16 @@ const FLUSH_TIMEOUT_MS = 1_000;
 
 export interface HostParts {
   readonly brokerId: number;
-  /** For the topics of programs, once there are enough brokers. */
+  /** The replication factor for the topics of programs. It applies once there are enough brokers. */
   readonly replicationFactor: number;
   /** Opens a client with the rights of the broker, which the host closes. */
   readonly openClient: () => Cluster;
   readonly start: KeeperParts["start"];
-  /** Called with each state of a program, and with null when it has been stopped. */
+  /** Called whenever a program reports its state. `isFailing` is null when the program has been stopped. */
   readonly onFailing: (name: string, isFailing: boolean | null) => void;
 }
 
-/** The programs to stop and to start, so that each active one runs in its newest version. */
+/** Returns the programs to stop and to start, so that each active program runs in its newest version. */
 export function changesTo(
   wanted: readonly Program[],
   running: ReadonlyMap<string, { readonly program: Pick<Program, "version"> }>,
@@ -53,7 +53,7 @@ export class ProgramHost {
 
   constructor(parts: HostParts) {
     this.#parts = parts;
-    // On a shared connection, writes would wait behind long polls.
+    // Uses separate clients, because on a shared connection writes would wait behind long polls.
     this.#reading = parts.openClient();
     this.#writing = parts.openClient();
     this.#producer = new Producer(this.#writing, {

@@ -10,7 +10,7 @@ const BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
 /** How long a program may take to stop before it is killed, in milliseconds. */
 const STOP_TIMEOUT_MS = 4_000;
 
-/** Begins a line with a {@link ProgramWord}, from a program's process to its broker. */
+/** The prefix of a line in which a program's process sends a {@link ProgramWord} to its broker. */
 export const WORD_MARK = "\x1e";
 
 export type ProgramWord =
@@ -59,7 +59,7 @@ export class Keeper {
     const reason = code === null ? messageOf(error) : this.#failure ?? exit;
     this.#failure = null;
     this.#tasks = [];
-    // A clean exit is a request to restart, unless it repeats.
+    // A clean exit means that the program wants a restart. Repeated clean exits count as a failure.
     if (reason === null && attempt === 1) return "now";
     this.#lastError = reason ?? "it exited";
     this.#tell("failing", this.#lastError);

@@ -12,7 +12,7 @@ export interface InstanceStatus {
   readonly state: "starting" | "running" | "failing";
   /** Why it failed; null in other states. */
   readonly reason: string | null;
-  /** The last failure, also after a restart; null when there was none. */
+  /** The last failure, which is kept across restarts; null if there was none. */
   readonly lastError: string | null;
   /** The tasks that it runs, such as `0_3`. */
   readonly tasks: readonly string[];
@@ -25,9 +25,9 @@ export interface Program {
   /** JavaScript. */
   readonly text: string;
   readonly flags: ProgramFlags;
-  /** The offset of its record: higher for each deployment. */
+  /** The offset of the program's record, which increases with each deployment. */
   readonly version: number;
-  /** The principal, such as "User:alice"; null when no broker has noted it. */
+  /** The principal that deployed the program, such as "User:alice"; null if no broker has recorded it. */
   readonly deployedBy: string | null;
   /** In Unix milliseconds. */
   readonly deployedMs: number;

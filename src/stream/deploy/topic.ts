@@ -1,4 +1,4 @@
-/** Reads and writes the topic of deployed programs, and creates it and the topic of their output. */
+/** Reads and writes the topic of deployed programs. Also creates this topic and the topic for the programs' output. */
 
 import { createMissingTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -8,7 +8,7 @@ import { storeRecords } from "../../client/producer/store_records.ts";
 import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { type ProgramRecord, Programs } from "./programs.ts";
 
-/** The largest program, in bytes of JavaScript: it is one record. */
+/** The maximum size of a program, in bytes of JavaScript. A program must fit in one record. */
 export const MAX_PROGRAM_BYTES = 1_000_000;
 
 const topicConfigs = {
@@ -25,7 +25,7 @@ const topicConfigs = {
   ],
 } as const;
 
-/** Creates the topics that are missing, with the wanted number of replicas or one for each broker. */
+/** Creates the missing topics with the requested number of replicas, but at most one replica per broker. */
 export async function createProgramTopics(cluster: Cluster, wantedReplicas: number): Promise<void> {
   await cluster.refresh([]);
   const replicationFactor = Math.min(wantedReplicas, cluster.brokers.size);
@@ -55,7 +55,7 @@ export class ProgramsReader {
     this.#cluster = cluster;
   }
 
-  /** The newest state, or the next one if a change comes within `maxWaitMs`. Throws as `fetchOnce` does. */
+  /** Returns the newest state, after waiting up to `maxWaitMs` for a change. Throws as `fetchOnce` does. */
   async read(maxWaitMs = 0): Promise<Programs> {
     await this.#follower.read(this.#cluster, maxWaitMs);
     return this.#programs;

@@ -1,4 +1,4 @@
-/** A table of which every instance has a full copy, so that records of any partition find its rows. */
+/** A table of which every instance has a full copy, so that records of any partition can look up its rows. */
 
 import { parts, type TableParts } from "./parts.ts";
 

@@ -47,7 +47,10 @@ export interface GroupOptions<K, V> extends SerdeOptions<K, V> {
 }
 
 export interface PartitionerOptions<K, V> {
-  /** Returns the partition of a record, from 0 to `count - 1`. Otherwise the murmur2 hash of its key decides. */
+  /**
+   * Returns the partition of a record, from 0 to `count - 1`. By default, the murmur2 hash of the key selects the
+   * partition.
+   */
   readonly partitioner?: (value: V, key: K, count: number) => number;
 }
 
@@ -59,8 +62,8 @@ export interface RepartitionOptions<K, V> extends GroupOptions<K, V>, Partitione
 }
 
 /**
- * A stream of records. Functions get null for the missing key or value of a record, whatever their types say, and may
- * return null for a missing one.
+ * A stream of records. Functions receive null for a missing key or value, regardless of their declared types. They may
+ * also return null for a missing key or value.
  */
 export class KStream<K, V> {
   readonly [parts]: StreamParts;
@@ -163,7 +166,7 @@ export class KStream<K, V> {
       ...one,
       node: one.program.add([one.node, two.node], { kind: "merge", make: passing }),
       topics: [...one.topics, ...two.topics],
-      // A key that is serialized in two ways may be in two partitions.
+      // If the two streams serialize keys differently, the same key may be in two partitions.
       isRekeyed: one.isRekeyed || two.isRekeyed || !hasSameKeys,
       hasSourceKey: hasSame && one.hasSourceKey && two.hasSourceKey,
       hasSourceValue: hasSame && one.hasSourceValue && two.hasSourceValue,
@@ -208,8 +211,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * The last value of each key, in the order of offsets: a late record replaces a newer one. A record without a value
-   * removes the row, and one without a key is dropped. The rows are in a store with a changelog.
+   * Converts the stream to a table with the last value of each key. Offset order decides, so a late record replaces a
+   * record with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
+   * rows are in a store with a changelog.
    */
   toTable(options: HistoryOptions<K, V> = {}): KTable<K, V> {
     checked("toTable", options, HISTORY_OPTIONS);
@@ -241,9 +245,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * As {@link join}, but also passes on records without a partner or a key, with null for the partner. A join of
-   * streams does so when a later record shows that no partner can come any more, and at once for a record that is itself
-   * later than the window.
+   * Like {@link join}, but also passes on records that have no partner or no key, with null for the partner. In a join
+   * of two streams, such a record is passed on when a later record shows that no partner can arrive any more. A record
+   * that is already too late for the window is passed on immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -336,7 +340,10 @@ export class KStream<K, V> {
     });
   }
 
-  /** Adds an operator. `changed` names what it replaces; "content" means that it may change objects in place. */
+  /**
+   * Adds an operator. `changed` lists the record parts that the operator replaces; "content" means that it may modify
+   * objects in place.
+   */
   #then<K2, V2>(
     operator: { readonly kind: string; readonly code: unknown; readonly make: MakeStep },
     ...changed: ("key" | "value" | "content")[]

@@ -32,8 +32,8 @@ import { storeFor } from "./joins/table_of.ts";
 type Mapper = (value: unknown, key: unknown) => unknown;
 
 /**
- * The last value of each key. Functions are called for rows that exist, not for removals. A table that is derived from
- * others has no store unless `store` names one: each look-up then computes the row again.
+ * The last value of each key. Functions are called for existing rows, not for removals. A derived table has a store
+ * only if `store` names one. Without a store, each look-up computes the row again.
  */
 export class KTable<K, V> {
   readonly [parts]: TableParts;
@@ -116,8 +116,8 @@ export class KTable<K, V> {
   }
 
   /**
-   * Delays changes and passes on only the last one of each key: `untilWindowCloses()` or `untilTimeLimit("1m")`. They
-   * wait in a store with a changelog, until a later record shows that their time is over.
+   * Delays changes and passes on only the last change of each key: `untilWindowCloses()` or `untilTimeLimit("1m")`.
+   * Changes wait in a store with a changelog until a later record shows that the delay is over.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V> {
     const made = this[parts];
@@ -215,7 +215,7 @@ export class KTable<K, V> {
     const usual = derivation.isFilter ? former : { ...former, valueSerde: serdeAfter(former.valueSerde) };
     const serdes = chosenSerdes(options, usual);
     const state = this.#state(kind, serdes, options);
-    // Skips removals of rows that the filter never passed, if previous values are available.
+    // If previous values are available, a filter skips the removal of rows that it never passed on.
     const isFilter = derivation.isFilter && former.hasVersions !== true;
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {
@@ -238,7 +238,7 @@ export class KTable<K, V> {
     });
   }
 
-  /** Has a store only if the program names one: other rows are derived again at each look-up. */
+  /** The table has a store only if the program names one. Otherwise its rows are derived again at each look-up. */
   #state(
     kind: string,
     serdes: Pick<TableParts, "keySerde" | "valueSerde">,

@@ -18,14 +18,14 @@ export interface Parts {
   readonly valueSerde: AnySerde;
   /** The topics whose partitioning the records have. */
   readonly topics: readonly TopicName[];
-  /** The start of the names of its stores. */
+  /** The name prefix of the join's stores. */
   readonly label: string;
 }
 
 export interface StreamParts extends Parts {
   /** Whether keys were changed, so that equal keys may be in different partitions. */
   readonly isRekeyed: boolean;
-  /** Whether keys and values are those of the source, so that its bytes can be written again. */
+  /** Whether keys and values are unchanged from the source, so that the source's bytes can be reused for writing. */
   readonly hasSourceKey: boolean;
   readonly hasSourceValue: boolean;
   /** The merged streams. For windows, the time of a record's own stream decides whether it is late. */
@@ -35,18 +35,18 @@ export interface StreamParts extends Parts {
 /** Looks up rows of a table. */
 export interface View {
   readonly stores: readonly StoreSpec[];
-  /** A table with a history returns the row as it was at `asOfMs`, other tables the last one. */
+  /** A table with a history returns the row as it was at `asOfMs`. Other tables return the latest row. */
   open(task: TaskParts): (key: unknown, asOfMs?: number) => Timed<unknown> | null;
 }
 
 export interface TableParts extends Parts {
   /** For tables of windows: how long after its end a window may still change. */
   readonly closesAfterMs?: number;
-  /** Whether it has a history, so that it also passes on late changes. */
+  /** Whether the table has a history. Such a table also passes on late changes. */
   readonly hasVersions?: boolean;
   /**
-   * Adds the previous value to each change; called while the program is declared. Returns false when no store has
-   * previous values and `mayKeep` does not allow a new one.
+   * Makes the table add the previous value to each change. Called while the program is declared. Returns false if no
+   * store has the previous values and `mayKeep` does not allow a new store.
    */
   sendPrevious(mayKeep: boolean): boolean;
   view(): View;
@@ -70,8 +70,9 @@ export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
 /** Options of a store that may have a history. */
 export interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   /**
-   * How long the earlier values of a row are kept (KIP-889), from the latest timestamp back. A stream that is joined
-   * with the table finds the row as it was at the time of each record, and a late change does not replace a newer one.
+   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. A stream that is
+   * joined with the table sees the row as it was at the time of each record. A late change does not replace a newer
+   * change.
    */
   readonly history?: Duration;
 }

@@ -46,7 +46,7 @@ export interface VersionedStateStore<K, V> extends Pick<StateStore<K, V>, "put" 
 /** The rows of a processor that have a key and a time. They expire when they are older than the retention. */
 export interface WindowStateStore<K, V> {
   get(key: K, timeMs: number): V | null;
-  /** Null removes the row. A row that has already expired makes the current record a late one. */
+  /** Null removes the row. If the row has already expired, the current record counts as late. */
   put(key: K, timeMs: number, value: V | null): void;
   delete(key: K, timeMs: number): void;
   /** The rows of a key from one time to another, both included, the oldest first. */
@@ -113,7 +113,7 @@ export interface ProcessorContext<K, V, S extends ProcessorStores = Record<never
   readonly partition: number;
 }
 
-/** The type of a field of the records that a generator yields; `Otherwise` for other functions. */
+/** If `R` is a generator, the type of `Field` in the records that it yields; else `Otherwise`. */
 export type Yielded<R, Field extends string, Otherwise> = [R] extends
   [Generator<{ readonly [Name in Field]: infer T }, unknown, never>] ? T : Otherwise;
 
@@ -129,7 +129,7 @@ export type ValueProcessor<K, V, V2, S extends ProcessorStores, R = void> = (
   },
 ) => (record: ProcessorRecord<K, V>) => R;
 
-/** Called once for each task and each look-up; returns the function that makes a new value for each change. */
+/** Called once for each task and each look-up. Returns the function that computes the new value for each change. */
 export type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
   context: Omit<ProcessorContext<K, V, S>, "forward">,
 ) => (record: ProcessorRecord<K, V | null>) => V2 | null;

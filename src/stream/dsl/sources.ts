@@ -29,7 +29,9 @@ interface Named<Key extends SerdeName, Value extends SerdeName> {
 }
 
 export interface TimestampOptions<K, V> {
-  /** Returns the time of a record, as a Date or in milliseconds since 1970. Otherwise its timestamp counts. */
+  /**
+   * Returns the time of a record, as a Date or in milliseconds since 1970. By default, the record's timestamp is used.
+   */
   readonly timestamp?: (value: V, key: K, timestamp: number) => number | Date;
 }
 
@@ -62,7 +64,7 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
     label: isPattern ? topic.source.replace(/[^\w-]+/g, "") || "pattern" : topic,
     node: program.add([], { source: name, serdes, make: reading({ ...serdes, timestampOf }) }),
     topics: [name],
-    // Equal keys of several topics may be in different partitions.
+    // With several topics, equal keys may be in different partitions.
     isRekeyed: isPattern,
     hasSourceKey: true,
     hasSourceValue: true,
@@ -70,8 +72,8 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
 }
 
 /**
- * The records of a topic, from its beginning when the program is new. Keys are text and values JSON unless `options`
- * say otherwise. A record that cannot be parsed ends the program, or goes to the dead-letter topic.
+ * The records of a topic. A new program reads the topic from its beginning. Keys are text and values are JSON unless
+ * `options` say otherwise. A record that cannot be parsed stops the program or goes to the dead-letter topic.
  */
 export function stream<Value extends SerdeName, Key extends SerdeName = "text">(
   topics: Topics,
@@ -108,7 +110,7 @@ export function table<V, K = string>(
 export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
   const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
   const { store, history } = options;
-  // Stores write rows with inner serdes.
+  // Stores write rows with the inner serde, if there is one. Their bytes then differ from those in the topic.
   const hasSameBytes = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
   return new KTable(tableOf(made, {
     ...(store === undefined ? {} : { store }),

@@ -11,7 +11,7 @@ export interface BufferOptions {
   readonly maxBytes?: number;
 }
 
-/** Passes on only the final result of each window. The task fails when there is no room for more windows. */
+/** Passes on only the final result of each window. The task fails when the buffer has no room for more windows. */
 export function untilWindowCloses(
   options: BufferOptions = {},
 ): (closesAfterMs: number | undefined) => Suppressed {
@@ -23,7 +23,10 @@ export function untilWindowCloses(
   };
 }
 
-/** Passes on at most one change of each key in `limit`. Without room for more, the oldest ones are passed on early. */
+/**
+ * Passes on at most one change per key in each `limit` period. When the buffer is full, the oldest changes are passed
+ * on early.
+ */
 export function untilTimeLimit(limit: Duration, options: BufferOptions = {}): Suppressed {
   return { until: "timeLimit", ms: msOf(limit, "suppress"), ...limits(options), emitsEarly: true };
 }

@@ -1,4 +1,4 @@
-/** A topology as text for people: a line for each operator, indented below the operator that it gets records from. */
+/** Formats a topology as readable text. Each operator has one line, indented below the operator that feeds it. */
 
 import type { Node } from "./node.ts";
 import { topicOf, type Topology } from "./topology.ts";

@@ -14,9 +14,9 @@ export type Step = (key: unknown, value: unknown, timestamp: number, headers: re
 /** A change of a row of a table. */
 export interface Change<V> {
   readonly next: V | null;
-  /** Also null when no later operator needs it. */
+  /** The previous value. It is also null when no later operator needs it. */
   readonly previous: V | null;
-  /** Set when a later change came before this one, so that it changes only the history of the row. */
+  /** Set when a newer change arrived before this change. This change then affects only the history of the row. */
   readonly isLate?: true;
 }
 
@@ -45,7 +45,7 @@ export interface Node {
   readonly hasTimers?: true;
   /** The topic that it reads, if it is a source. */
   readonly source?: TopicName;
-  /** The topic that it writes; left out where each record names its topic. */
+  /** The topic that the operator writes to. Omitted if the topic is chosen per record. */
   readonly sink?: TopicName;
   /** The serdes of its topic. */
   readonly serdes?: Serdes;

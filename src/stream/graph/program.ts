@@ -8,11 +8,11 @@ import type { GlobalTable } from "./topology.ts";
 /** Collects the operators that `stream`, `table` and their chained methods declare. */
 export class Program {
   readonly nodes: Node[] = [];
-  /** Topics that are joined, so that they need the same number of partitions. */
+  /** Groups of topics that are joined and therefore need the same number of partitions. */
   readonly copartitioned: (readonly TopicName[])[] = [];
   readonly globals: GlobalTable[] = [];
   readonly schemas: ProgramSchemas = { registry: null };
-  /** The generated names, each with its base name without the number. */
+  /** The generated names, each paired with its base name (the name without the number). */
   readonly families: (readonly [name: string, family: string])[] = [];
   readonly #counts = new Map<string, number>();
 
@@ -28,9 +28,9 @@ export class Program {
   }
 
   /**
-   * The name of a store or a repartition topic: the name that the program has chosen, or `usual`, numbered from its
-   * second use on. Chosen names count as uses too, because choosing a name must not rename the other stores: they would
-   * lose their state.
+   * Returns the name of a store or a repartition topic. This is the name that the program chose, or else `usual`, with
+   * a number from its second use on. A chosen name also counts as a use. Otherwise choosing a name would rename the
+   * other stores, and they would lose their state.
    */
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;
@@ -57,7 +57,10 @@ export function currentProgram(): Program {
   );
 }
 
-/** Runs `declare`, such as `() => import("./app.ts")`, and returns the declared program. One at a time. */
+/**
+ * Runs `declare`, such as `() => import("./app.ts")`, and returns the declared program. Only one call may run at a
+ * time.
+ */
 export async function declared(declare: () => unknown): Promise<Program> {
   if (typeof declare !== "function") {
     throw new UsageError(

@@ -1,4 +1,4 @@
-/** Compares the stores of two versions of a program. A store finds its state by its name, and by nothing else. */
+/** Compares the stores of two versions of a program. Only the name of a store links it to its state. */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -19,9 +19,9 @@ export interface KnownStore {
   readonly origin: string;
   /** The topics that the store's records come from, sorted. Missing in the records of earlier releases. */
   readonly sources?: readonly string[];
-  /** Its name without the number, where the name depends on the order of the operators; otherwise null. */
+  /** The store's name without its number, if the name depends on the order of the operators; otherwise null. */
   readonly family: string | null;
-  /** Whether it is filled from the topic of its table when it is new. */
+  /** Whether a new store is filled from the source topic of its table. */
   readonly isFilled: boolean;
 }
 
@@ -38,7 +38,7 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
   const origins = new Map<Node, string>();
   const originOf = (node: Node): string => {
     if (origins.has(node)) return origins.get(node)!;
-    // The topics of a foreign-key join may lead back here.
+    // The placeholder stops the recursion, because the topics of a foreign-key join may form a cycle back to this node.
     origins.set(node, "");
     const { source, kind, code } = node;
     const own = [

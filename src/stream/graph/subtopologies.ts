@@ -1,4 +1,4 @@
-/** Splits a program into subtopologies: topics are the only connection between them. */
+/** Splits a program into subtopologies, which are connected to each other only through topics. */
 
 import { UsageError } from "../../core/errors.ts";
 import { KeyForm } from "../serdes/key_form.ts";
@@ -7,7 +7,7 @@ import type { Program } from "./program.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { type StoreDescription, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
-/** The operators that are connected, or share a source topic or a store, in the order of declaration. */
+/** Groups the operators that are connected or share a source topic or a store, in declaration order. */
 function groupsOf(nodes: readonly Node[], nameOf: (topic: TopicName) => string): Node[][] {
   const groupOf = new Map<Node, Node[]>(nodes.map((node) => [node, [node]]));
   const join = (one: Node, other: Node) => {
@@ -40,7 +40,10 @@ function merged(lists: readonly (readonly string[])[]): string[][] {
   }, []);
 }
 
-/** Two stores with one changelog would mix their rows, and two repartition topics their records. */
+/**
+ * Checks that names are unique. Two stores with the same changelog would mix their rows, and two repartition topics
+ * with the same name would mix their records.
+ */
 function checkNames({ nodes, globals }: Program): void {
   const stores = new Set([...nodes.flatMap(({ stores }) => stores), ...globals.map(({ spec }) => spec)]);
   const topics = nodes.flatMap(({ sink }) => sink?.repartition === undefined ? [] : sink);

@@ -11,13 +11,15 @@ import type { StoreSpec } from "../stores/store.ts";
 export interface Topology {
   readonly applicationId: string;
   readonly subtopologies: readonly Subtopology[];
-  /** Tables of which every instance has all partitions: read from the start before the first task starts. */
+  /**
+   * Tables of which every instance has all partitions. They are read from the beginning before the first task starts.
+   */
   readonly globalTables: readonly GlobalTable[];
   /** The host sets the registry here, before the first task starts. */
   readonly schemas: ProgramSchemas;
   /** The host sets here how the application writes keys, before the first task starts. */
   readonly keyForm: KeyForm;
-  /** The generated names, each with its base name without the number. */
+  /** The generated names, each paired with its base name (the name without the number). */
   readonly families: readonly (readonly [name: string, family: string])[];
 }
 
@@ -30,13 +32,13 @@ export interface Subtopology {
   readonly id: number;
   /** The topics it reads, internal ones included. */
   readonly sources: readonly string[];
-  /** It also reads the topics that match one of these. */
+  /** The subtopology also reads the topics that match one of these patterns. */
   readonly patterns: readonly RegExp[];
   /** Sources that are joined, so they need the same number of partitions and the same partitioner. */
   readonly copartitioned: readonly (readonly string[])[];
   /** The internal topics that it writes for another subtopology to read. */
   readonly repartitions: readonly RepartitionTopic[];
-  /** All other topics that it writes, except those that records name. */
+  /** All other topics that the subtopology writes to, except topics that are chosen per record. */
   readonly sinks: readonly string[];
   readonly stores: readonly StoreDescription[];
   readonly nodes: readonly Node[];

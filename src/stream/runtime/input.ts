@@ -7,7 +7,7 @@ import { Deque } from "../../core/collections/deque.ts";
 export class Input implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  /** The next record for the task, a view that changes with {@link advance}; null when there is none now. */
+  /** The next record for the task; null if none is available now. It is a view that {@link advance} changes. */
   head: FetchedRecord | null = null;
   /** The next offset: the task has received all records below it. */
   offset: number;
@@ -56,7 +56,7 @@ export class Input implements TopicPartition {
   #close(): void {
     const done = this.#chunks.takeFirst()!;
     this.sizeBytes -= done.sizeBytes;
-    // Markers of transactions and aborted records have offsets, too.
+    // Advances to the end of the fetched range, because transaction markers and aborted records also take up offsets.
     this.offset = done.nextOffset;
     this.head = null;
     this.#records = null;

@@ -114,7 +114,7 @@ export class StreamInstance {
     );
   }
 
-  /** Throws when the same records have made the group or the transaction time out again and again. */
+  /** Throws when the same records have repeatedly caused a group or transaction timeout. */
   #countStall(error: unknown): void {
     const stall = this.#session?.stall ?? null;
     if (stall === null || !(error instanceof BrokerError)) return;
@@ -157,7 +157,7 @@ export class StreamInstance {
   async #checkApplication(): Promise<Application> {
     const { topology, acceptsStateChanges } = this.#options;
     const cluster = this.#clusters.writes;
-    // A program whose sources are missing leaves no topic behind.
+    // Checks the source topics first, so that a program with missing sources creates no topics.
     const internal = internalTopics(topology);
     for (const topic of topicsRead(topology)) if (!internal.has(topic)) await cluster.topic(topic);
     const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges });
@@ -209,10 +209,10 @@ export class StreamInstance {
   }
 }
 
-/** Whether another session may succeed where one has failed. */
+/** Whether a new session may succeed after this error. */
 function mayPass(error: unknown): boolean {
   if (isRetriable(error) || error instanceof RegistryOutage) return true;
-  // The database is removed, and its stores are built again.
+  // A corrupt database is removed and its stores are rebuilt, so a new session can succeed.
   if (error instanceof DatabaseError) return error.isDamage;
   if (error instanceof NetworkError) return !(error instanceof NotServedError);
   return error instanceof BrokerError &&

@@ -38,7 +38,7 @@ export class LateRecords {
     this.tell();
   }
 
-  /** Warns of the records since the last warning, if a warning is due or `isLast` is set. */
+  /** Logs a warning about the late records since the last warning, if one is due or `isLast` is set. */
   tell({ isLast = false }: { readonly isLast?: boolean } = {}): void {
     if (this.count === this.#toldCount) return;
     const nowMs = this.#clock.monotonicMs();

@@ -23,7 +23,7 @@ export interface StreamOptions {
   readonly acceptsStateChanges: boolean;
   /** `auto.offset.reset`: where a new application begins to read. */
   readonly startAt: "start" | "end";
-  /** `transaction.timeout.ms`; lowered to what the brokers allow. */
+  /** `transaction.timeout.ms`; lowered to the maximum that the brokers allow. */
   readonly transactionTimeoutMs: number;
   /** `max.poll.interval.ms`: how long the group waits for an instance in a rebalance. */
   readonly rebalanceTimeoutMs: number;
@@ -35,7 +35,7 @@ export interface StreamOptions {
   readonly heartbeatIntervalMs: number;
   /** `metadata.max.age.ms`: how often to look for partitions that were added, in milliseconds. */
   readonly metadataMaxAgeMs: number;
-  /** Where stores are on disk; null keeps them in memory. The caller closes it. */
+  /** The directory of the stores; null keeps them in memory. The caller closes it. */
   readonly directory: StateDirectory | null;
   /** `state.cleanup.delay.ms`: how long the files of a task stay after it has moved. */
   readonly cleanupDelayMs: number;
@@ -49,7 +49,7 @@ export interface StreamOptions {
   readonly standbyReplicas: number;
   /** Called when the instance starts or finishes restoring stores, or recovering from an error. */
   readonly onState?: (state: "restoring" | "running" | "recovering") => void;
-  /** Called when tasks were gained or lost, with the names of all that run now, such as `0_3`. */
+  /** Called when tasks are assigned or revoked. Receives the names of all running tasks, such as `0_3`. */
   readonly onTasks?: (tasks: readonly string[]) => void;
 }
 
@@ -64,8 +64,8 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   idleTimeoutMs: null,
   acceptsStateChanges: false,
   startAt: "start",
-  // Longer than a rebalance, which waits for the session timeout of a dead member, because nothing is committed
-  // meanwhile. The other instances abort the transaction of a dead instance before this timeout.
+  // Must be longer than a rebalance, because nothing is committed during one, and a rebalance waits for the session
+  // timeout of a dead member. The other instances abort the transaction of a dead instance before this timeout.
   transactionTimeoutMs: 60_000,
   rebalanceTimeoutMs: 300_000,
   producer: {},

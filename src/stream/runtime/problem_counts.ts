@@ -1,4 +1,7 @@
-/** Counts the problems of record_problems.ts. Warns at the first record, at each tenfold count, and at the end. */
+/**
+ * Counts the problems of record_problems.ts. Warns at the first record, each time the count has grown tenfold, and at
+ * the end.
+ */
 
 import type { Logger } from "../../core/logger.ts";
 import type { RecordProblem } from "../task/task.ts";

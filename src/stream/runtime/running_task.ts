@@ -99,7 +99,7 @@ export class RunningTask {
         last = input;
         count++;
         busy = this.#busy();
-        // The wait may have taken long.
+        // Checks the time now, because the wait may have been long.
         if (pending !== undefined) break;
       }
       nowMs = this.#clock.monotonicMs();
@@ -130,7 +130,7 @@ export class RunningTask {
     return ranges.join(" and ");
   }
 
-  /** `input` has the slow record, when it is known. */
+  /** `input` is the source of the slow record, if known. */
   #noteStall(ms: number, input: Input | null): void {
     if (ms <= (this.stall?.ms ?? 0)) return;
     const records = input === null
@@ -145,7 +145,7 @@ export class RunningTask {
       this.task.marks !== this.#committedMarks;
   }
 
-  /** The offsets to commit when all output of the task is stored, with the marks of the task. */
+  /** Returns the offsets to commit once all output of the task is stored. They carry the task's marks as metadata. */
   offsets(): OffsetToCommit[] {
     const { marks: metadata } = this.task;
     return this.inputs.map(({ topic, partition, offset, leaderEpoch }) => ({
@@ -163,7 +163,10 @@ export class RunningTask {
     this.stall = null;
   }
 
-  /** The source with the earliest record; null when there is none, or an earlier record may still come (KIP-695). */
+  /**
+   * Returns the source with the earliest record. Returns null if there is no record, or if an earlier record may still
+   * arrive (KIP-695).
+   */
   #next(): Input | null {
     const { inputs } = this;
     if (inputs.length === 1) return inputs[0]!.head === null ? null : inputs[0]!;

@@ -38,27 +38,32 @@ const SLICE_MS = 20;
 const TURN_MS = 250;
 /** How often timers of the wall clock are checked, in milliseconds. */
 const TICK_MS = 100;
-/** A source with more unprocessed bytes is paused until its task has processed them. */
+/** A source with more unprocessed bytes than this is paused until its task has processed them. */
 const MAX_WAITING_BYTES = 524_288;
 /** The maximum bytes of one source in a response. */
 const FETCH_BYTES = 262_144;
 /**
- * With more fetched bytes, nothing is fetched until tasks have taken them. A low limit is better: records of paused
- * sources are dropped and fetched again, and results of other tasks wait behind all records that were fetched before
- * them.
+ * Above this many fetched bytes, fetching stops until tasks have taken them. A low limit is better for two reasons.
+ * Records of paused sources are dropped and fetched again. Also, the results of other tasks wait behind all records
+ * that were fetched before them.
  */
 const MAX_FETCHED_BYTES = 1_048_576;
 const CLOSE_TIMEOUT_MS = 2_000;
-/** How long the end of a session waits for asynchronous steps, in milliseconds. The next session repeats them. */
+/**
+ * How long an ending session waits for asynchronous steps, in milliseconds. The next session repeats unfinished steps.
+ */
 const STEPS_TIMEOUT_MS = 2_500;
 /** How often to check for asynchronous steps that make no progress, in milliseconds. */
 const STUCK_INTERVAL_MS = 30_000;
 /** How often to query the progress of the tasks upstream of a repartition, in milliseconds. */
 const TIME_INTERVAL_MS = 200;
-/** The part of the transaction timeout that an asynchronous step may take: the commit needs the rest. */
+/** The fraction of the transaction timeout that an asynchronous step may take. The commit needs the rest. */
 const STEP_SHARE = 0.75;
 
-/** The connections of an instance: on a shared one, commits would wait behind long polls. */
+/**
+ * The connections of an instance. They are separate, because on a shared connection commits would wait behind long
+ * polls.
+ */
 export interface StreamClusters {
   readonly reads: Cluster;
   readonly writes: Cluster;
@@ -74,7 +79,7 @@ export interface SessionParts {
 }
 
 export class Session {
-  /** Set when the session fails while the program has kept it waiting for long. */
+  /** Set when the session fails after the program has blocked it for a long time. */
   stall: Stall | null = null;
   readonly #parts: SessionParts;
   readonly #time: StreamTime;
@@ -90,7 +95,7 @@ export class Session {
   readonly #tasks: Tasks;
   readonly #globals: GlobalTables;
   readonly #standbys: Standbys | null;
-  /** The standby plan of the last rebalance until it is carried out, or null. */
+  /** The standby plan of the last rebalance; null once it has been carried out. */
   #plan: StandbyPlan | null = null;
   /** Resolves after the last queued work: tasks, commits and rebalances take turns. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -142,7 +147,7 @@ export class Session {
   static async open(clusters: StreamClusters, options: StreamOptions, parts: SessionParts): Promise<Session> {
     const { topology, guarantee, sessionTimeoutMs, heartbeatIntervalMs } = options;
     const groupId = topology.applicationId;
-    // A request with a former id might still be in flight.
+    // Each session uses a new id, because a request with an earlier id might still be in flight.
     const transactionalId = newTransactionalId(groupId, clusters.writes.options.random);
     let session: Session | null = null;
     const ofTasks = {
@@ -255,7 +260,7 @@ export class Session {
     await this.#closeWriter();
   }
 
-  /** Aborts an open transaction, for which other instances would wait. Never waits for a broker that is gone. */
+  /** Aborts an open transaction, so that other instances do not wait for it. Never waits for a broker that is gone. */
   async #closeWriter(): Promise<void> {
     await within(this.#clusters.writes.options.timers, CLOSE_TIMEOUT_MS, this.#writer.close());
   }
@@ -263,7 +268,7 @@ export class Session {
   async #readGlobals(): Promise<void> {
     const { topology: { globalTables }, directory } = this.#options;
     if (globalTables.length === 0 || this.#isOver) return;
-    // Nothing is ever committed there: the tables are read from their topics at each start.
+    // Nothing is ever committed to this database, because global tables are read from their topics at each start.
     const database = await directory?.open("global", () => Promise.resolve(null)) ?? null;
     if (this.#isOver) return await database?.close();
     this.#globalsDatabase = database;
@@ -299,7 +304,8 @@ export class Session {
     if (running === undefined) return;
     this.#partitioners.examine(fetched);
     running.add(fetched);
-    // A fetch may have been in flight when the restoring task paused its sources.
+    // Records can arrive for a restoring task, because a fetch may have been in flight when the task paused its
+    // sources.
     if (!this.#tasks.isRestoring(running)) await this.#work(running);
   }
 
@@ -346,7 +352,10 @@ export class Session {
     await this.#tasks.remove(revoked, { isCommitted });
   }
 
-  /** When the session ends anyway, a refused commit is no error: other instances repeat the last work. */
+  /**
+   * A rejected commit is not an error here, because the session is ending anyway. Other instances repeat the
+   * uncommitted work.
+   */
   async #commitLast(): Promise<boolean> {
     try {
       await this.#commits.run();

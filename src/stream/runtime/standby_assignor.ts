@@ -1,7 +1,7 @@
 /**
- * Distributes tasks where stores have standby copies (`num.standby.replicas`). As in Kafka Streams (KIP-441), a task
- * goes to an instance whose copy is up to date. A task that should move for balance stays where it runs until its next
- * instance has such a copy.
+ * Assigns tasks when stores have standby copies (`num.standby.replicas`). As in Kafka Streams (KIP-441), a task goes to
+ * an instance whose copy is up to date. A task that should move for balance stays on its current instance until the
+ * target instance has an up-to-date copy.
  */
 
 import {
@@ -20,7 +20,7 @@ import type { Topology } from "../graph/topology.ts";
 import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 import { partitionsOf, shapeOf, type TaskAssignorOptions, withTasks } from "./task_assignor.ts";
 
-/** The maximum lag of a copy from which its task may start, in records (`acceptable.recovery.lag`). */
+/** The maximum lag, in records, that a copy may have for its task to start from it (`acceptable.recovery.lag`). */
 export const ACCEPTABLE_LAG = 10_000;
 
 /** The lag of the copies of an instance in records, by task; null while it is unknown. */
@@ -104,7 +104,9 @@ function tasksOf({ subtopologies }: Topology, counts: PartitionCounts): TaskToPl
   );
 }
 
-/** The member with each of its tasks as a topic with one partition, because candidates differ from task to task. */
+/**
+ * Represents each task of the member as a topic with one partition, because each task has different candidate members.
+ */
 function withNames(member: AssignorMember): AssignorMember {
   const owned = new Map<string, readonly number[]>();
   for (const [id, partitions] of member.subscription.owned) {

@@ -2,11 +2,11 @@
  * Advances the time of tasks when records alone do not.
  *
  * After a repartition, time follows the slowest upstream task that is not idle. Tasks commit their time with their
- * offsets, after their records are stored. So this reads the committed times first, then the end offsets of the
- * repartition topics. A task that has read that far has all records from before those times, whichever instance wrote
- * them.
+ * offsets, after their records are stored. So this code reads the committed times first, then the end offsets of the
+ * repartition topics. Once a task has read up to those offsets, it has all records from before those times, whichever
+ * instance wrote them.
  *
- * With an idle timeout, the time of a task whose topics are quiet follows the clock.
+ * With an idle timeout, a task whose topics receive no records follows the wall clock.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -19,7 +19,9 @@ import { internalTopics, type Subtopology, type Topology } from "../graph/topolo
 import type { RunningTask } from "./running_task.ts";
 import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
-/** A task that has read all its records counts as idle, and gets the time that the other tasks had this long ago. */
+/**
+ * A task that has read all its records counts as idle. Its time follows the time of the other tasks with this delay.
+ */
 const IDLE_MS = 1_000;
 /** The maximum number of limits that wait for a task to read further. */
 const MAX_WAITING = 1_000;
@@ -38,11 +40,11 @@ interface Progress {
   readonly timeMs: number;
   /** The largest timestamp that it has read or written. */
   readonly latestMs: number;
-  /** Its own limit; null where it has none. */
+  /** The task's own time limit; null if it has none. */
   readonly limitMs: number | null;
 }
 
-/** The time up to which all `tasks` have written their records. `idleMs` is the time of those that are idle. */
+/** The time up to which all `tasks` have written their records. Idle tasks count with the time `idleMs`. */
 function limitOf(tasks: readonly Progress[], idleMs: number): number {
   const times = tasks.map(({ isBehind, timeMs, limitMs }) =>
     isBehind ? Math.min(timeMs, limitMs ?? Infinity) : limitMs === null ? Math.max(timeMs, idleMs) : limitMs
@@ -53,7 +55,10 @@ function limitOf(tasks: readonly Progress[], idleMs: number): number {
 interface Followed {
   /** Each limit applies once the task has read up to the end offsets, which are listed by topic. */
   readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
-  /** Since when neither the task nor any upstream task has had a record; null while one of them has. */
+  /**
+   * The start of the current period in which neither the task nor any upstream task has had a record. Null while one of
+   * them has records.
+   */
   quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
   /** The time to which the clock has advanced the task. */
   clockMs: number;
@@ -108,7 +113,7 @@ export class StreamTime {
     const { waiting, quiet, clockMs } = followed;
     const isRead = (ends: ReadonlyMap<string, number>) =>
       running.inputs.every(({ topic, offset }) => !this.#internal.has(topic) || offset >= ends.get(topic)!);
-    // Results of asynchronous steps may be earlier than the limit.
+    // Waits until asynchronous steps are done, because their results may have timestamps before the limit.
     if (!running.task.work.isIdle) return;
     while (waiting.length > 0 && isRead(waiting[0]!.ends)) {
       running.task.raiseTimeLimit(waiting.shift()!.limitMs);
@@ -139,7 +144,8 @@ export class StreamTime {
     const timeMs = running.task.streamTimeMs;
     const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
-    // Upstream tasks may be processing a backlog that has no record for this partition.
+    // Also tracks the progress of upstream tasks, because they may be processing a backlog that has no record for this
+    // partition.
     const stamp = before.map(({ latestMs }) => latestMs).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };
@@ -148,7 +154,7 @@ export class StreamTime {
       return;
     }
     const quietMs = nowMs - followed.quiet.sinceMs;
-    // Whole seconds, because each step is a commit.
+    // Advances in whole seconds, because each advance causes a commit.
     if (quietMs >= idleTimeoutMs) {
       followed.clockMs = followed.quiet.timeMs + Math.floor(quietMs / 1_000) * 1_000;
     }
@@ -180,7 +186,7 @@ export class StreamTime {
     const ends = await findOffsets(cluster, read, { timestamp: LATEST, isolation: "read_committed" });
     const endOf = new Map(read.map((place, index) => [place, ends[index]!]));
     const unread = read.filter((place) => offsetOf(place) < endOf.get(place)!);
-    // Retention may have deleted all unread records.
+    // Checks the start offsets, because retention may have deleted all unread records.
     const starts = await findOffsets(cluster, unread, { timestamp: EARLIEST });
     const behind = new Set(unread.filter((place, index) => starts[index]! < endOf.get(place)!));
     return [...Map.groupBy(places, ({ partition }) => partition).values()].map((ofTask) => {

@@ -1,7 +1,7 @@
 /**
- * Distributes the tasks of an application over its instances. All partitions of a task go to the same instance, and a
- * task stays where its state is while the load is balanced (KIP-429): this is the cooperative sticky assignor, with
- * each subtopology as a topic and each task as a partition of it.
+ * Assigns the tasks of an application to its instances. All partitions of a task go to the same instance. A task stays
+ * with its state as long as the load is balanced (KIP-429). This is the cooperative sticky assignor, with each
+ * subtopology treated as a topic and each task as one of its partitions.
  */
 
 import type { Assignments, Assignor, AssignorMember } from "../../client/group/assignors/assignor.ts";
@@ -17,8 +17,8 @@ import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition
 
 /** A hash of the tasks and stores. Instances with a different hash cannot use the same application id. */
 export function shapeOf({ subtopologies }: Topology): string {
-  // Earlier releases compute the same hash, with the topic of a table as its changelog, so instances can be upgraded
-  // one by one.
+  // The hash uses the topic of a table as its changelog. Earlier releases compute the same hash, so instances can be
+  // upgraded one by one.
   const shape = subtopologies.map(({ sources, patterns, stores }) => [
     patterns.length === 0 ? sources : patterns.map(String),
     stores.map(({ spec: { source }, changelog: { topic, ...rest } }) => ({
@@ -52,7 +52,7 @@ export function taskAssignor(
       return new Uint8Array([...ofSticky, ...encodeUtf8(transactionalId)]);
     },
     assign(partitionCounts, members): Assignments {
-      // Partitions may have been added while the program runs.
+      // Checks again, because partitions may have been added while the program runs.
       checkJoined(topology, partitionCounts);
       first = members[0];
       onMembers(new Set(members.map(transactionalIdOf)));

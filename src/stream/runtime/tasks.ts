@@ -84,7 +84,7 @@ export class Tasks {
         this.#checkNew(subtopology, partition);
         const inputs = await this.#inputsOf(ofTask);
         for (const input of inputs) input.leaderEpoch = committed.get(keyOf(input))?.leaderEpoch ?? -1;
-        // The offsets of all sources have the same marks, but a new source has none.
+        // Takes the first marks found. The offsets of all sources carry the same marks, but a new source has none.
         const marks = inputs.map((input) => committed.get(keyOf(input))?.metadata).find((text) => text);
         this.#start({ subtopology, partition, inputs, marks: marks ?? "" });
       }
@@ -98,13 +98,16 @@ export class Tasks {
     throw changedTask(`${id}_${partition}`, "one of its topics has more partitions now");
   }
 
-  /** Ends tasks that other instances get, once their progress is committed. Their stores may stay as standby copies. */
+  /**
+   * Closes the tasks that move to other instances, once their progress is committed. Their stores may stay as standby
+   * copies.
+   */
   async remove(revoked: TopicPartitions, { isCommitted }: { readonly isCommitted: boolean }): Promise<void> {
     const { standbys } = this.#parts;
     const gone = this.#readersOf(revoked);
     for (const { name, inputs } of gone) {
       const isWhole = inputs.every(({ topic, partition }) => revoked.get(topic)?.includes(partition));
-      // Nothing would process the records of its other topics.
+      // A task cannot be removed in part, because nothing would process the records of its other topics.
       if (!isWhole) throw changedTask(name, "one of its topics was deleted");
     }
     for (const running of gone) {
@@ -117,7 +120,8 @@ export class Tasks {
         standbys.keep(running.name, running.local);
       }
     }
-    // `onTasks` must not be called for a program that has never started a task: it would seem to run.
+    // Notifies only if tasks were removed. A call of `onTasks` would make a program that never started a task appear to
+    // be running.
     if (gone.length > 0) this.#tell();
   }
 
@@ -172,7 +176,10 @@ export class Tasks {
     this.#parts.options.onState?.(this.#restoring.size > 0 ? "restoring" : "running");
   }
 
-  /** Looks up end offsets only for a task with several sources, which waits for a source that is behind. */
+  /**
+   * Looks up end offsets only if the task has several sources, because only such a task waits for a source that is
+   * behind.
+   */
   async #inputsOf(places: readonly TopicPartition[]): Promise<Input[]> {
     const { clusters, consumer } = this.#parts;
     const query = { timestamp: LATEST, isolation: "read_committed" } as const;

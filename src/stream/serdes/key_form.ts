@@ -1,4 +1,4 @@
-/** The form in which an application writes keys that are objects to its stores and repartition topics. */
+/** The form in which an application writes object keys to its stores and repartition topics. */
 
 import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 
@@ -12,13 +12,16 @@ export function asJson(key: unknown): unknown {
 
 export class KeyForm {
   /**
-   * Whether properties are sorted. Applications that began without sorting continue without it: their rows are
+   * Whether properties are sorted. An application that began without sorting never sorts, because its rows are
    * partitioned by the keys as the program wrote them.
    */
   isSorted = true;
   /** Called once, when sorting is off and the properties of a key have appeared in two different orders. */
   onTwoOrders: (key: string) => void = () => {};
-  /** The first order seen of each set of names, keyed by the sorted names; null once a second order has appeared. */
+  /**
+   * For each set of property names, the first order seen, keyed by the sorted names. Null once a second order has
+   * appeared.
+   */
   #orders: Map<string, string> | null = new Map();
 
   of(key: unknown): unknown {

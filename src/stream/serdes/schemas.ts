@@ -20,7 +20,7 @@ export class RegistryOutage extends TaskError {
   override readonly name = "RegistryOutage";
 }
 
-/** Where a program finds schemas. Its methods reject with {@link RegistryOutage} where a later try may succeed. */
+/** The source of schemas for a program. Its methods reject with {@link RegistryOutage} when a retry may succeed. */
 export interface SchemaRegistry {
   /** The schema that a record of a topic names; null when it is unknown. */
   find(name: SchemaName, topic: string): Promise<{ readonly parsed: Schema } | null>;
@@ -65,7 +65,7 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
     const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      // A record that names its own topic may have named a wrong topic.
+      // If the topic is chosen per record, the record may have chosen a wrong topic, so only that record fails.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',

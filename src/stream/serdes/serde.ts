@@ -11,7 +11,9 @@ import { exactValueOf, jsonOf, storedText, typeOf, valueOfStored } from "./value
 /** A serde never gets null, which is a missing key or a tombstone. */
 export interface Serde<T> {
   serialize(value: T, topic: string): Uint8Array;
-  /** Throws for bytes that it cannot have written. They may be a view that is valid during the call only. */
+  /**
+   * Throws for bytes that this serde cannot have written. The bytes may be a view that is valid only during the call.
+   */
   deserialize(bytes: Uint8Array, topic: string, headers?: readonly Header[]): T;
   /** Resolves when the schema that the bytes need has been read; null when none is needed. */
   readonly beforeReading?: (
@@ -28,7 +30,10 @@ export interface Serde<T> {
   partitionKey?(key: T, topic: string): Uint8Array;
 }
 
-/** The schema that writes keys or values. Bytes that are read have the id of their schema. */
+/**
+ * Selects the schema for writing keys or values. Reading needs no selection, because the bytes contain the id of their
+ * schema.
+ */
 export interface SchemaChoice {
   /** The subject whose newest version at the program's start is used; `TOPIC-value` or `TOPIC-key` by default. */
   readonly subject?: string;
@@ -57,7 +62,7 @@ export type SerdeName = keyof NamedTypes;
 // deno-lint-ignore no-explicit-any -- A serde both takes and gives its type.
 export type AnySerde = Serde<any>;
 
-/** The names of the serdes for a type. While the compiler does not know the type yet, it may be any. */
+/** The names of the serdes for a type. All names are allowed while the compiler has not inferred the type yet. */
 type NameFor<T> = unknown extends T ? SerdeName
   : "json" | { [Name in SerdeName]: NonNullable<T> extends NamedTypes[Name] ? Name : never }[SerdeName];
 
@@ -129,8 +134,8 @@ export const textSerde: Serde<string> = {
 };
 
 /**
- * For values that a program derives from text: text as it is, and all other types as JSON. Bytes do not tell the two
- * apart, so stores and internal topics use JSON for both.
+ * The serde for values that a program derives from text. It writes text unchanged and all other types as JSON. The
+ * bytes do not show which form was used, so stores and internal topics use JSON for both.
  */
 export const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
@@ -147,7 +152,7 @@ export const plainSerde: Serde<unknown> = {
   inner: jsonSerde,
 };
 
-/** Writes keys or values of topics with a schema of the registry, and reads those that have one. */
+/** A serde that writes keys or values with a schema of the registry, and reads data that were written with a schema. */
 export function schema<T = unknown>(choice: SchemaChoice = {}): Serde<T> {
   return { ...jsonSerde as Serde<T>, schema: checked("schema", choice, ["subject", "message"]) };
 }
@@ -202,8 +207,8 @@ export function innerOf(serde: AnySerde): AnySerde {
 }
 
 /**
- * The serde for the keys of internal topics. A key has the same partition there as in other topics, so that both can be
- * joined.
+ * The serde for the keys of internal topics. It keeps a key in the same partition as in other topics, so that the
+ * topics can be joined.
  */
 export function innerKeyOf(serde: AnySerde): AnySerde {
   if (serde === jsonSerde) return storedSerde;

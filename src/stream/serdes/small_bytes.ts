@@ -1,6 +1,6 @@
 /**
- * Arrays for keys and values. A buffer for each would take much longer to allocate than to fill, so small arrays are
- * views of a larger buffer. No part of it is used twice, so callers may keep them.
+ * Allocates byte arrays for keys and values. Small arrays are views of a larger buffer, because allocating a separate
+ * buffer takes much longer than filling it. No part of the buffer is reused, so callers may keep the arrays.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -37,7 +37,7 @@ export function bytesOfText(text: string): Uint8Array<ArrayBuffer> {
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
-/** The JSON of a text that is short, ASCII, and has nothing to escape; null for others. */
+/** Encodes a text as JSON if it is short, ASCII and needs no escapes. Otherwise returns null. */
 export function bytesInQuotes(text: string): Uint8Array<ArrayBuffer> | null {
   if (text.length + 2 > LARGEST_BYTES) return null;
   const bytes = roomFor(text.length + 2);
@@ -65,7 +65,10 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Shorter text is faster to decode without the decoder. */
 const DECODED_BYTES = 12;
 
-/** As `decodeUtf8`, but for keys and values, which do not repeat; `decodeUtf8` is made for names that do. */
+/**
+ * Like `decodeUtf8`, but for keys and values, which do not repeat. `decodeUtf8` is optimized for names, which do
+ * repeat.
+ */
 export function textOfBytes(bytes: Uint8Array): string {
   return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);
 }

@@ -1,6 +1,7 @@
 /**
- * Values as text. JSON has no form for dates, sets, maps, bytes, big integers and numbers that are not finite: stores
- * and internal topics write them with their types, and sinks as their nearest JSON. Other objects are refused.
+ * Converts values to text. JSON cannot represent dates, sets, maps, bytes, big integers and non-finite numbers. Stores
+ * and internal topics write these values with their types; sinks write the closest JSON form. Other objects are
+ * rejected.
  */
 
 import { Buffer } from "node:buffer";
@@ -21,7 +22,7 @@ const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "B
 
 type Fields = Record<string, unknown>;
 
-/** The name of a built-in type, also for objects of another realm, as Jest makes them. */
+/** The name of a built-in type. Also works for objects from another realm, such as those that Jest creates. */
 export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
 
 /** Whether an object has only fields: a literal, or an instance of a class without methods. */
@@ -66,7 +67,7 @@ function typed(value: unknown, depth: number): unknown {
   if (typeof value === "number") return Number.isFinite(value) ? value : ["number", String(value)];
   if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
   if (typeof value !== "object") throw new UsageError(`a ${typeof value} cannot be stored`);
-  // Throws where the value is too deep.
+  // `isJson` throws here, because the value is nested too deeply.
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
   const inner = (one: unknown) => typed(one, depth + 1);
@@ -143,7 +144,7 @@ function nearestJson(value: unknown, depth: number): string | undefined {
     return `[${Array.from(value as Iterable<unknown>, (one) => inner(one) ?? "null").join()}]`;
   }
   const entries = type === "Map" ? [...value as Map<unknown, unknown>] : Object.entries(value);
-  // Only a list of pairs can have keys that are objects.
+  // A map with object keys is written as a list of pairs, because no other form can hold such keys.
   if (entries.some(([name]) => typeof name === "object")) return inner(entries);
   const fields = entries.flatMap(([name, field]) => {
     const text = inner(field);
@@ -152,7 +153,10 @@ function nearestJson(value: unknown, depth: number): string | undefined {
   return `{${fields.join()}}`;
 }
 
-/** The JSON for a sink: a set is an array, a map an object, and bytes are Base64. Throws for what JSON cannot hold. */
+/**
+ * The JSON for a sink: a set is an array, a map an object, and bytes are Base64. Throws for values that JSON cannot
+ * represent.
+ */
 export function jsonOf(value: unknown): string {
   const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0);
   if (text === undefined) throw new UsageError(`a ${typeof value} cannot be represented in JSON`);
@@ -160,7 +164,7 @@ export function jsonOf(value: unknown): string {
   return text;
 }
 
-/** An equal key with its properties in the order of their names, so that equal keys have equal bytes. */
+/** Returns the key with its properties sorted by name, so that equal keys have equal bytes. */
 export function sortedKey(key: unknown): unknown {
   if (typeof key !== "object" || key === null) return key;
   if (Array.isArray(key)) return key.map(sortedKey);

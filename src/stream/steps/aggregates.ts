@@ -19,7 +19,10 @@ export interface Aggregation {
   readonly add: Adder;
 }
 
-/** Makes the first value of each key. Keys must not share an object, which the program may change. */
+/**
+ * Returns a function that creates the initial value for each key. Keys must not share an object, because the program
+ * may modify it.
+ */
 export function firstOf<A>(initial: A | undefined): (() => A) | null {
   if (initial === undefined) return null;
   return typeof initial === "object" ? () => structuredClone(initial) : () => initial;
@@ -37,7 +40,7 @@ export function checkedAggregate(task: TaskParts, result: unknown): unknown {
   return result ?? null;
 }
 
-/** Returns a function that makes the new value from the value so far, which is null at first, and a record. */
+/** Returns a function that computes the new aggregate from the previous aggregate (null at first) and a record. */
 export function adderOf(task: TaskParts, { initial, add }: Aggregation): Adder {
   return (former, value, key) => {
     if (former !== null) return checkedAggregate(task, add(former, value, key));

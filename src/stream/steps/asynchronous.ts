@@ -13,7 +13,7 @@ import { checkedPair } from "./pairs.ts";
 export interface AsyncOptions {
   /** How many records may wait at a time; 16 by default. */
   readonly concurrency?: number;
-  /** How long a call may take before its record fails; at most, and by default, 3/4 of the transaction timeout. */
+  /** How long a call may take before its record fails. The default and maximum is 3/4 of the transaction timeout. */
   readonly timeout?: Duration;
 }
 

@@ -5,7 +5,9 @@ import { settled } from "../promises.ts";
 
 export type Pair = readonly [key: unknown, value: unknown];
 
-/** Refuses objects such as the `KeyValue` of Kafka Streams: they would become records without a key and a value. */
+/**
+ * Rejects objects such as the `KeyValue` of Kafka Streams, because they would become records without a key and a value.
+ */
 export function checkedPair(made: unknown, operator: string): Pair {
   if (Array.isArray(made)) return made as unknown as Pair;
   settled(made, operator);

@@ -19,7 +19,7 @@ export interface Suppressed {
   readonly emitsEarly: boolean;
 }
 
-/** The last change of a key: its new and old value, and then the value that was last passed on. */
+/** The held change of a key: the new value, the old value, and the value that was last passed on. */
 type Held = readonly unknown[];
 
 export interface SuppressState {
@@ -35,7 +35,7 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
   const release = (key: unknown, { time, value, timestamp }: TimeRow<Held>) => {
     held.put(key, { time, value: null, timestamp });
     const [now, previous] = value;
-    // Nothing was passed on for a window that was removed before it closed.
+    // Skips a window that was removed before it closed, because no result was ever passed on for it.
     if (now !== null || !isFinal) each(key, { next: now, previous }, timestamp, []);
   };
   const releaseDue = observed.onAdvance = () => {
@@ -71,7 +71,7 @@ export const suppressedView = ({ store }: SuppressState, of: View): View => ({
       const row = held.fetch(key, 0, Infinity)[0];
       if (row === undefined) return look(key);
       const seen = row.value[2]!;
-      // The time of that value is not stored.
+      // The timestamp is -1, because the time of the value last passed on is not stored.
       return seen === null ? null : { value: seen, timestamp: -1 };
     };
   },

@@ -41,7 +41,7 @@ export const keeping = (state: TableState): MakeStep => (task, next) => {
   };
 };
 
-/** Keeps the history of a table, too. Changes that are too late for it change nothing. */
+/** Also keeps the history of the table. Changes that are too late for the history are ignored. */
 export const keepingVersions = (state: TableState): MakeStep => (task, next) => {
   const rows = task.store(state.store!) as Versions;
   return (key, value, timestamp, headers) => {
@@ -67,8 +67,8 @@ export interface Derivation {
 }
 
 /**
- * Passes on the row that the program derives. When the program throws, the row is removed, and the error is the failure
- * of the record: later steps must not keep the old row.
+ * Passes on the row that the program derives. If the program throws, the row is removed, so that later steps do not
+ * keep the old row. The error then counts as a failure of the record.
  */
 export function passMade<T>(make: () => T | null, pass: (made: T | null) => void): void {
   let made: T | null = null;
@@ -79,7 +79,7 @@ export function passMade<T>(make: () => T | null, pass: (made: T | null) => void
   }
 }
 
-/** The row that the program derived before; null if the program threw then, because it throws again now. */
+/** Derives the previous row again. Returns null if the program throws, because it then also threw the first time. */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
     return make();
@@ -110,7 +110,7 @@ export const deriving = (state: TableState, { open, isFilter }: Derivation): Mak
         : rows.get(key)?.value ?? null;
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
-      // Rows that are kept here have no history: the last change counts.
+      // A store at this step has no history, so the last change wins, even if it is late.
       const isLate = rows === null && change.isLate === true;
       next(key, changeOf(value, previous, isLate), timestamp, headers);
     });

@@ -51,7 +51,8 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
     const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
     if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
     const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
-    // A tombstone has no value with a time, and the time at which it was written would close windows early.
+    // A tombstone does not advance the time. It has no value to take a time from, and its write time would close
+    // windows too early.
     if (value !== null) task.see(timestamp);
     next(key, value, value === null ? Math.max(0, task.streamTimeMs) : timestamp, headers);
   };
@@ -71,7 +72,7 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
 export type Partitioner = (value: unknown, key: unknown, count: number) => number;
 
 export interface WritingOptions extends Serdes {
-  /** Whether the key and the value are those of the source record: its bytes can be copied. */
+  /** Whether the key and the value are unchanged from the source record, so that its bytes can be copied. */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
   /** Returns the partition of a record; by default the key determines it. */
@@ -96,12 +97,12 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  // These headers describe how the bytes of the source are serialized.
+  // Drops the schema headers of changed parts, because they describe how the source's bytes were serialized.
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
-  // Downstream tasks must advance their time this far, although a processor may have chosen a later timestamp than its
-  // task's time.
+  // Tracks the latest timestamp sent. Downstream tasks must advance their time this far, even if a processor has chosen
+  // a timestamp later than its task's time.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);

@@ -12,8 +12,8 @@ interface Held {
 }
 
 /**
- * Calls `step` once `before` returns null for the record, which means that nothing is missing. Meanwhile the host gives
- * the task no other record, and records that the task already has wait in a queue.
+ * Calls `step` once `before` returns null for the record, which means that nothing is missing. Until then, the host
+ * sends the task no more records, and the records that the task already has are queued.
  */
 export function whenReady(
   task: TaskParts,

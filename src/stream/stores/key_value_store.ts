@@ -55,7 +55,9 @@ export class KeyValueStore<K, V> implements Store {
     this.#rows.put(this.keys.restoredId(key), this.#values.restored(value), timestamp);
   }
 
-  /** The rows from one key to another, both included, in the order of their bytes; without those added meanwhile. */
+  /**
+   * The rows from one key to another, both included, in byte order of the keys. Rows added during the scan are skipped.
+   */
   *range(from: K | null, to: K | null): Generator<[K, Timed<V>]> {
     const first = from === null ? "" : this.keys.idOf(from);
     const added = new Set<string>();

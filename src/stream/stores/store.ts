@@ -8,9 +8,9 @@ import type { Rows } from "./rows/rows.ts";
 
 /** The parts of a task that a store uses. */
 export interface StoreParts {
-  /** Makes rows for the store. `keyOf` makes the key of a row in the changelog, if that is not its id. */
+  /** Creates rows for the store. `keyOf` returns the changelog key of a row, if that key differs from the row's id. */
   rows(keyOf?: (id: string) => Uint8Array): Rows;
-  /** Returns the object with the numbers of the store, which are saved with its rows. */
+  /** Returns the object that holds the store's numeric state, which is saved with its rows. */
   totals<T extends Record<string, number>>(first: T): T;
   /** Writes a record to the changelog at once. */
   changed(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
@@ -22,7 +22,7 @@ export interface StoreParts {
 }
 
 export interface Store {
-  /** Missing where rows have no key of the program. */
+  /** The format of the keys. Undefined for internal stores, whose keys are not the program's keys. */
   readonly keys?: Pick<KeyCodec<unknown>, "isText" | "isJson">;
   /** Applies a record of the changelog; records come oldest first. */
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
@@ -33,14 +33,15 @@ export interface StoreSpec<S extends Store = Store> {
   readonly name: string;
   /** The meaning of the store's rows, such as "windows of 300000 ms". Rows with another layout are unusable. */
   readonly layout: string;
-  /** Set where stream time decides which rows it has. */
+  /** Set if stream time determines which rows the store keeps. */
   readonly isTimed?: true;
   /** The minimum time that the changelog must keep a record; null for ever. */
   readonly retentionMs: number | null;
   /** How long the changelog must keep earlier values of a key, too. */
   readonly historyMs?: number;
   /**
-   * The topic of a table whose records are the rows, byte for byte. That topic has the rows that the changelog lacks.
+   * The source topic of a table, if its records are byte for byte the store's rows. Rows that are missing from the
+   * changelog can be read from this topic.
    */
   readonly source?: TopicName;
   open(parts: StoreParts): S;

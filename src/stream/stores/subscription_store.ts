@@ -1,6 +1,6 @@
 /**
- * The rows of one table that look up each row of another table. A foreign-key join keeps this store beside the other
- * table.
+ * For each row of one table, the rows of another table that reference it. A foreign-key join keeps this store next to
+ * the referenced table.
  */
 
 import type { AnySerde } from "../serdes/serde.ts";
@@ -21,7 +21,7 @@ export interface SubscriptionOptions {
   readonly name: string;
   /** Writes the keys that are looked up. */
   readonly foreignKeySerde: AnySerde;
-  /** Writes the keys of the rows that look them up. */
+  /** Serializes the keys of the subscribing rows. */
   readonly keySerde: AnySerde;
 }
 
@@ -48,7 +48,7 @@ export class SubscriptionStore implements Store {
     }
   }
 
-  /** Null removes the row from those that look up the key. */
+  /** A null `subscriber` unsubscribes the row from the foreign key. */
   put(foreignKey: unknown, key: unknown, subscriber: Subscriber | null, timestamp: number): void {
     const id = prefixOf(this.#foreignKeys.idOf(foreignKey)) + this.#keys.idOf(key);
     this.#rows.put(id, subscriber && withNumber(subscriber.hash, subscriber.partition).slice(), timestamp);

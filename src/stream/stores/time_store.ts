@@ -1,6 +1,7 @@
 /**
- * A store whose rows have a key and a time: windows by their start, sessions by their end, and records that wait for a
- * join by their timestamp. Rows expire as stream time advances, exactly when Kafka Streams stops seeing them.
+ * A store whose rows have a key and a time. The time is the start of a window, the end of a session, or the timestamp
+ * of a record that waits for a join. Rows expire as stream time advances, exactly when they would become invisible in
+ * Kafka Streams.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -125,7 +126,7 @@ export class TimeStore<K, V> implements Store {
     return true;
   }
 
-  /** Adds a row beside those of the same key and time; returns as {@link put} does. */
+  /** Adds a row and keeps the existing rows with the same key and time. Returns the same result as {@link put}. */
   append(key: K, time: number, value: V): boolean {
     const keyId = this.keys.idOf(key);
     const isTaken = (second: number) => this.#rows.get(this.#idOf(keyId, time, second)) !== null;
@@ -146,7 +147,7 @@ export class TimeStore<K, V> implements Store {
     if (keyBytes < 0) throw new UsageError(`a key of ${key.length} bytes has no window`);
     const view = new DataView(key.buffer, key.byteOffset + keyBytes);
     const time = Number(view.getBigInt64(0));
-    // A later time would expire all other rows.
+    // Rejects a time above the safe range, because it would expire all other rows.
     if (time < 0 || time > Number.MAX_SAFE_INTEGER) {
       throw new UsageError(`invalid timestamp ${time} in a window key`);
     }
@@ -165,8 +166,8 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The earliest time whose rows are still held. Kafka Streams drops sessions in bulk. Sessions that it has not dropped
-   * yet are passed on when they close, although no record can be added to them.
+   * The earliest time whose rows are still held. Kafka Streams drops sessions in bulk. A session that it has not
+   * dropped yet is still passed on when it closes, although it accepts no more records.
    */
   get #firstHeld(): number {
     const { retentionMs, secondBytes } = this.#options;
@@ -175,7 +176,7 @@ export class TimeStore<K, V> implements Store {
     return Math.floor((this.#totals.observedMs - retentionMs) / atOnceMs) * atOnceMs;
   }
 
-  /** The last id that was made: an aggregate looks up a row and writes it next. */
+  /** Caches the last id, because an aggregate looks up a row and then writes the same row. */
   #last = { keyId: "", time: -1, second: -1, id: "" };
 
   #idOf(keyId: string, time: number, second: number): string {
@@ -198,7 +199,7 @@ export class TimeStore<K, V> implements Store {
     if (isEmpty && isFromFirst) this.#findFirst();
   }
 
-  /** Most records find nothing to close or remove; knowing the first time saves them a scan. */
+  /** Finds the earliest time. Most records have nothing to close or remove, and this value lets them skip the scan. */
   #findFirst(): void {
     const [first] = this.#times.range(idOfNumber(this.#totals.firstMs), null);
     this.#totals.firstMs = first === undefined ? Number.MAX_SAFE_INTEGER : numberIn(first[0], 0);

@@ -15,17 +15,22 @@ export interface VersionedOptions extends Omit<KeyValueOptions, "source"> {
   readonly historyMs: number;
 }
 
-/** The result of a change: it may be too late for the last value of its key, or for the history. */
+/**
+ * The result of a change. "late" means older than the latest value of its key; "expired" means older than the history.
+ */
 export type Placed = "latest" | "late" | "expired";
 
-/** A value that is valid from its timestamp until that of the next version; null while there was no row. */
+/**
+ * A value that is valid from its timestamp until the timestamp of the next version. It is null for a period in which
+ * the row did not exist.
+ */
 interface Version {
   readonly id: string;
   readonly timestamp: number;
   readonly held: Held | null;
 }
 
-/** The timestamp of the cell of a version without a value. The time of each version is in its id. */
+/** The cell timestamp that marks a version without a value. The real time of each version is in its id. */
 const REMOVAL = -1;
 
 /** The newest version of a key sorts first. */
@@ -54,7 +59,7 @@ export class VersionedStore<K, V> implements Store {
     this.#totals = parts.totals({ observedMs: -1 });
   }
 
-  /** The last value of a key, or the one that it had at a time; null, too, for times before the history. */
+  /** Returns the latest value of a key, or its value at `asOfMs`. Also returns null for times before the history. */
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
     let [version] = this.#until(keyId, Infinity);
@@ -76,7 +81,7 @@ export class VersionedStore<K, V> implements Store {
     if (!this.#set(keyId, held, timestamp)) return "expired";
     this.#log(keyId, { held, timestamp });
     if (last === undefined || last.timestamp <= timestamp) return "latest";
-    // Compaction keeps the last record of a key, which must have its last value.
+    // Logs the latest value again, because compaction keeps only the last record of a key.
     this.#log(keyId, last);
     return "late";
   }

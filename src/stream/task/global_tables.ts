@@ -13,7 +13,7 @@ type Rows = KeyValueStore<unknown, unknown>;
 export class GlobalTables {
   readonly #byTopic: ReadonlyMap<string, readonly GlobalTable[]>;
 
-  /** Has no changelogs: its topics are read at each start. */
+  /** This state has no changelogs, because its topics are read at each start. */
   readonly state: TaskState;
 
   constructor(

@@ -18,7 +18,9 @@ function textOf(marks: Iterable<readonly [string, Mark]>): string {
   return JSON.stringify(Object.fromEntries([...marks].map(([name, { ms }]) => [name, ms])));
 }
 
-/** Parses the text of {@link textOf}. Other clients may commit any text for the group: such text has no marks. */
+/**
+ * Parses the text of {@link textOf}. Other clients may commit arbitrary text for the group; such text yields no marks.
+ */
 function marksIn(text: string): [name: string, ms: number][] {
   let found: unknown = null;
   try {
@@ -69,7 +71,10 @@ export class Marks {
     }
   }
 
-  /** The records for changelogs, by store: marks that changed since the last call and do not fit into {@link text}. */
+  /**
+   * Yields changelog records, by store, for the marks that changed since the last call and do not fit into
+   * {@link text}.
+   */
   *changes(): Generator<readonly [store: string, key: Uint8Array, value: Uint8Array]> {
     if (textOf(this.#marks).length <= MAX_TEXT_LENGTH) return;
     for (const [store, marks] of Map.groupBy(this.#marks, ([name]) => storeOf(name))) {
@@ -96,7 +101,7 @@ export class Marks {
     for (const [name, ms] of marksIn(text)) if (!this.#committed.has(name)) this.of(name).ms = ms;
   }
 
-  /** Applies a record of the changelog of a store; false when it is a row. */
+  /** Applies a changelog record of a store if it holds marks. Returns false if the record is a row. */
   restore(store: string, key: Uint8Array, value: Uint8Array | null): boolean {
     if (key.length !== KEY.length || key.some((byte, index) => byte !== KEY[index])) return false;
     if (value !== null) this.takeLogged(store, decodeUtf8(value, 0, value.length));

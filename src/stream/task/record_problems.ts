@@ -34,7 +34,7 @@ export function lossCheckOf(serde: AnySerde): LossCheck | null {
 
 const isDigit = (byte: number | undefined) => byte !== undefined && byte >= 0x30 && byte <= 0x39;
 
-/** Looks at every 16th byte only, since it runs for each record. Fractions and quoted digits do not count. */
+/** Checks only every 16th byte, because this runs for each record. Fractions and quoted digits do not count. */
 function hasLongDigits(bytes: Uint8Array): boolean {
   for (let at = LONG_DIGITS - 1; at < bytes.length; at += LONG_DIGITS) {
     if (!isDigit(bytes[at])) continue;

@@ -100,7 +100,7 @@ export class Task implements TaskParts {
   readonly #host: TaskHost;
   readonly #state: TaskState;
   readonly #time: OperatorTime;
-  /** The times of the operators by name; an operator comes after those that it passes records to. */
+  /** The times of the operators, by name. Each operator comes after its downstream operators. */
   readonly #times = new Map<string, OperatorTime>();
   /** The topics that only the application reads. */
   readonly #internal: ReadonlySet<string>;
@@ -136,8 +136,8 @@ export class Task implements TaskParts {
   }
 
   /**
-   * Creates the steps. Call it once the stores are restored, because processors may use them at once. The first record
-   * also triggers it.
+   * Creates the steps. Call it after the stores are restored, because processors may use them immediately. It is also
+   * called automatically for the first record.
    */
   start(): void {
     if (this.#steps.size > 0) return;
@@ -173,7 +173,7 @@ export class Task implements TaskParts {
     this.#timers.wall.run(wallMs);
   }
 
-  /** Lets a held time advance as far as records have arrived: no earlier records are in flight. */
+  /** Raises the limit of a held time. All records up to `limitMs` have arrived, so no earlier records are in flight. */
   raiseTimeLimit(limitMs: number): void {
     if (limitMs <= this.#state.timeLimitMs) return;
     this.mark("limit").ms = limitMs;
@@ -293,7 +293,7 @@ export class Task implements TaskParts {
     const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
       one.includes(topic)
     );
-    // For an external topic, its producers decide the bytes of a key, and so its partition.
+    // For an external topic, the producers determine the bytes of a key, and therefore its partition.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;
@@ -347,7 +347,7 @@ export class Task implements TaskParts {
   }
 
   #failed(error: unknown): void {
-    // An error that the host threw passes here once for each step above.
+    // An error that the host threw passes through this code once for each upstream step.
     if (this.#end !== null) throw this.#end.error;
     try {
       if (endsTask(error)) throw error;

@@ -1,4 +1,4 @@
-/** Errors that are not the failure of a record: the task ends, and the record is not skipped. */
+/** Errors that end the task instead of failing a single record. The record is not skipped. */
 
 import { DatabaseError } from "../../platform/database.ts";
 

@@ -18,7 +18,9 @@ export interface TaskParts {
   /** The largest timestamp of all records so far; -1 before the first. */
   readonly streamTimeMs: number;
   readonly wallMs: number;
-  /** The source record that is being processed, and its topic; without bytes while a wall-clock timer runs. */
+  /**
+   * The source record that is being processed, and its topic. While a wall-clock timer runs, the record has no bytes.
+   */
   readonly source: SourceRecord;
   readonly sourceTopic: string;
   /** The whole name of a topic. */
@@ -48,7 +50,7 @@ export interface TaskParts {
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   send(topic: string, record: SinkRecord): void;
   readonly work: AsyncWork;
-  /** Continues with an earlier record; an error of `act` is the failure of that record. */
+  /** Runs `act` on behalf of an earlier record. If `act` throws, that record has failed. */
   resume(topic: string, record: SourceRecord, act: () => void): void;
   /** Wraps a step so that it never throws: failures go to the host, and the caller can pass on more records. */
   guarded(step: Step): Step;

@@ -85,9 +85,12 @@ export class TaskState {
     }
   }
 
-  /** Applies a record of a table's topic that the task has processed, and that the changelog lacks. */
+  /**
+   * Applies a record from a table's topic. The task has already processed this record, but it is missing from the
+   * changelog.
+   */
   takeOver(store: string, { key, value, timestamp }: Row): void {
-    // Records that a task rejects changed no row when they were processed.
+    // Skips records that a task rejects, because they changed no row when they were processed.
     if (key === null || Number(timestamp) < 0) return;
     try {
       (this.#stores.get(store) as KeyValueStore<unknown, unknown>).takeOver(key, value, Number(timestamp));
@@ -96,7 +99,7 @@ export class TaskState {
     }
   }
 
-  /** Writes the changed rows, and the marks that do not fit beside the offsets, to the changelogs. */
+  /** Writes the changed rows to the changelogs, together with the marks that do not fit into the offset metadata. */
   log(nowMs: number): void {
     for (const rows of this.#rows.values()) rows.log();
     for (const [store, key, value] of this.marks.changes()) {

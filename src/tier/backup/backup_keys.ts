@@ -1,4 +1,7 @@
-/** The keys of the backups from which a cluster is rebuilt, besides its segments. No topic's folder has such a name. */
+/**
+ * The keys of the backups that are needed, besides the segments, to rebuild a cluster. They never collide with the name
+ * of a topic's folder.
+ */
 
 export const BACKUP = "backup/";
 
@@ -15,7 +18,7 @@ export function positionsFolder(clusterId: string, partition: number): BackupFol
   return `${BACKUP}${clusterId}/positions/${partition}/`;
 }
 
-/** Copies of the whole log with the schemas, which is compacted and so has no segments in the store. */
+/** The folder for full copies of the schemas log. That log is compacted, so it has no segments in the store. */
 export function schemasFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/schemas/`;
 }

@@ -1,7 +1,7 @@
 /**
- * A file of a cluster that is stored again whenever it has changed: `TERM_EPOCH-OFFSET.checkpoint` in a folder of its
- * own. Among the versions of a history, the one with the latest term, then epoch, then offset counts. So neither a
- * deposed writer nor a period that a restore has discarded does any harm.
+ * A cluster file that is stored again after each change, as `TERM_EPOCH-OFFSET.checkpoint` in its own folder. Within a
+ * history, the current version is the one with the highest term, then epoch, then offset. So versions from a deposed
+ * writer, or from a period that a restore has discarded, do no harm.
  */
 
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -45,13 +45,13 @@ export class StoredVersions {
     try {
       await store.put(key, contentOf(bytes));
     } catch (error) {
-      // The object may have been stored despite the error.
+      // Forces a new listing, because the object may have been stored despite the error.
       this.#keys = null;
       throw error;
     }
     const whole = versionsIn([...keys.add(key)], rights.history);
     const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
-    // A term that this node does not know yet has a higher number.
+    // Versions of a term that this node does not know yet are kept, because that term has a higher number.
     for (const old of keys) {
       if (compareVersions(old, oldest) >= 0 || !rights.mayRemove(old)) continue;
       await store.remove(old);
@@ -74,7 +74,7 @@ function versionsIn(keys: readonly string[], history: History): string[] {
     .sort(compareVersions);
 }
 
-/** The newest version of a history in a folder, among these objects; undefined when there is none. */
+/** Finds among `objects` the newest version of a history in a folder; undefined if there is none. */
 export function newestVersion(
   objects: readonly StoredObject[],
   folder: BackupFolder,

@@ -23,7 +23,7 @@ export interface ListedSegments {
 
 export interface IncompleteSegment {
   readonly objects: SegmentObjects;
-  /** Whether all its batches may be there. */
+  /** Whether all batches of the segment may still exist. */
   readonly isRepairable: boolean;
 }
 
@@ -60,7 +60,7 @@ export async function readListedSegments(
       if (listed.has(key)) segments.set(key, segment);
       continue;
     }
-    // A store may list an object late, so each object that the listing lacks is requested directly.
+    // A store may list an object with a delay, so each object that is missing from the listing is requested directly.
     const has = async (part: SegmentPart) =>
       objects[part] !== undefined || await hasObject(store, key + part);
     const hasManifest = !read.faults.has(key + MANIFEST) && await has(MANIFEST);
@@ -98,8 +98,8 @@ export async function hasAllBatches(
 }
 
 /**
- * Whether the listed object of a segment's batches is too short. For an encoded segment, only an empty object is too
- * short.
+ * Whether the listed object with a segment's batches is truncated. For an encoded segment, only an empty object counts
+ * as truncated.
  */
 export function isCutShort({ isEncoded, sizeBytes }: SegmentEntry, objects: SegmentObjects): boolean {
   return (objects[LOG]?.sizeBytes ?? 0) < (isEncoded ? Math.min(1, sizeBytes) : sizeBytes);

@@ -1,4 +1,4 @@
-/** Decides when a leader lists a partition's objects, and when it lists all of them. */
+/** Decides when a leader lists a partition's objects, and when it does a full listing. */
 
 import type { Clock } from "../../platform/platform.ts";
 import type { TierTimes } from "../tier_times.ts";
@@ -45,8 +45,9 @@ export class ListingSchedule {
   }
 
   /**
-   * A sweep finds the objects that other processes left behind, and those that are gone. The second listing follows
-   * soon, because the first may be incomplete. While records are missing, somebody may restore them.
+   * A sweep finds objects that other processes left behind, and objects that have disappeared. The second listing
+   * follows soon after the first, which may be incomplete. Listings are also repeated sooner while records are missing,
+   * because somebody may restore them.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
     const isWatching = !this.#hasListedAgain || this.#hasDoubt || hasGaps;

@@ -13,8 +13,8 @@ export const INDEXES = ".indexes";
 /** The suffix of the manifest, which is stored last and removed first. */
 export const MANIFEST = ".rsm-manifest";
 
-// Aiven's plugin has none of the following objects. Their names begin with a letter, so listings have them after all
-// segments. Only start markers of earlier releases begin with their offset.
+// Aiven's plugin has none of the following objects. Their names begin with a letter, so they are listed after all
+// segments. The exception is start markers of earlier releases, which begin with their offset.
 
 /** The suffix of a start marker: an empty object whose name says where the partition begins. */
 const START = ".log-start";

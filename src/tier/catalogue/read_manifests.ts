@@ -27,8 +27,8 @@ export async function readManifests(
       if (sizeBytes > MAX_MANIFEST_BYTES) {
         throw new DecodeError(`it has ${sizeBytes} bytes, expected a small JSON document`);
       }
-      // Half a manifest would count as corrupt, and the records of its segment as deleted. A range read must return all
-      // its bytes.
+      // Uses a range read, which must return all its bytes. A partly read manifest would count as corrupt, and the
+      // records of its segment as deleted.
       if (sizeBytes === 0) throw new DecodeError("it is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
       segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));

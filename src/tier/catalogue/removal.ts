@@ -36,8 +36,8 @@ export async function removeSegment(
 }
 
 /**
- * Objects that no segment needs. They are removed only when two listings, a sweep apart, have them, because a copy may
- * be in progress.
+ * Objects that no segment needs. They may belong to a copy in progress, so they are removed only after they appear in
+ * two listings that are one sweep apart.
  */
 export class Orphans {
   readonly #parts: RemovalParts;

@@ -13,7 +13,7 @@ import { ManifestFields, wholeNumber } from "./manifest_fields.ts";
 import { idOfKey, type TieredPartition } from "./object_keys.ts";
 import type { ObjectRange } from "../store/object_store.ts";
 
-/** The parts of the object of indexes, in their order; a segment without aborted transactions has no such index. */
+/** The parts of the index object, in order. A segment without aborted transactions has no transaction index. */
 export const INDEX_PARTS = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"] as const;
 export type IndexPart = (typeof INDEX_PARTS)[number];
 export type IndexRanges = { readonly [Part in IndexPart]: IndexRange | null };
@@ -52,7 +52,7 @@ export interface TieredSegment extends SegmentEntry {
 const CHUNK_BYTES = 4 * 1024 * 1024;
 /** The maximum size of an index, so that a foreign manifest cannot demand too much memory. */
 const MAX_INDEX_BYTES = 256 * 1024 * 1024;
-/** A manifest is about a page of text; a larger object with a manifest's name is not a manifest. */
+/** The maximum size of a manifest. A real manifest is about a page of text, so a larger object cannot be one. */
 export const MAX_MANIFEST_BYTES = 1024 * 1024;
 
 export function encodeManifest(partition: TieredPartition, segment: TieredSegment): Uint8Array {
@@ -75,13 +75,14 @@ export function encodeManifest(partition: TieredPartition, segment: TieredSegmen
       brokerId: segment.brokerId,
       eventTimestampMs: segment.copiedMs,
       segmentLeaderEpochs: Object.fromEntries(segment.epochs.map((one) => [one.epoch, one.startOffset])),
-      // The plugin rejects unknown fields everywhere except in this object, which it never reads.
+      // The checksums go into this object, because the plugin never reads it. The plugin rejects unknown fields
+      // everywhere else.
       indexChecksums: Object.fromEntries(INDEX_PARTS.map((part) => [part, indexes[part]?.crc])),
     },
   }));
 }
 
-/** The chunks of a segment that is stored as it is. */
+/** The chunks of a segment that is stored without compression or encryption. */
 export function plainChunks(sizeBytes: number): object {
   return {
     type: "fixed",
@@ -93,8 +94,8 @@ export function plainChunks(sizeBytes: number): object {
 }
 
 /**
- * Decodes the manifest of a plain segment; `encoding` translates all others to that form. If `key` is given, the
- * manifest must match that key, and gets its id from the key. Throws {@link DecodeError}.
+ * Decodes the manifest of a plain segment; `encoding` converts all other manifests to that form. If `key` is given, the
+ * manifest must match the key, and the id is taken from the key. Throws {@link DecodeError}.
  */
 export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);

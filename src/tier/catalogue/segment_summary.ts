@@ -15,8 +15,8 @@ export interface Summary {
   /** The term in which it was stored. */
   readonly term: string;
   /**
-   * The store once had all records from this offset on. Any of them that it lacks, and that nobody deleted, are
-   * missing.
+   * The store once had all records from this offset on. Such a record counts as missing if it is no longer in the store
+   * and nobody deleted it.
    */
   readonly firstOffset: number;
   /** The names of the start markers. */
@@ -54,8 +54,8 @@ export async function readSummary(
 }
 
 /**
- * Whether Kafka has led the partition since its summary, judging by the segments that the summary lacks. If so, the
- * summary cannot prove a loss: Kafka's retention leaves no start marker.
+ * Whether Kafka has led the partition since the summary was written, judging by the segments that are not in the
+ * summary. If so, the summary cannot prove a loss, because Kafka's retention leaves no start marker.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
   return newer.some(({ id }) => fieldsOfId(id) === null);

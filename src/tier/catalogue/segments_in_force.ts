@@ -1,8 +1,8 @@
 /**
- * Decides which of a partition's stored segments hold its records. Segments overlap: each leader ends its segments at
- * different offsets, a deposed leader may still have been copying, and after an unclean election some stored records no
- * longer belong to the partition. The epochs of the records decide: a later leader's records replace those of earlier
- * leaders from that offset on.
+ * Decides which of a partition's stored segments hold its records. Segments can overlap for three reasons: each leader
+ * ends its segments at different offsets, a deposed leader may still have been copying, and after an unclean election
+ * some stored records no longer belong to the partition. Leader epochs resolve overlaps: from the offset where a later
+ * leader's records begin, they replace the records of earlier leaders.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
@@ -36,15 +36,15 @@ export function segmentsInForce<S extends SegmentEntry>(
 ): SegmentInForce<S>[] {
   const ordered = [...stored].sort((a, b) =>
     lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset ||
-    // Records that come back after their loss was accepted count again.
+    // Empty segments sort last, so that records that reappear after their loss was accepted count again.
     Number(a.sizeBytes === 0) - Number(b.sizeBytes === 0)
   );
   const inForce: SegmentInForce<S>[] = [];
   let covering: SegmentEntry | null = null;
   for (const segment of ordered) {
     const from = startOf(segment);
-    // A leader writes each offset once, so a segment that it stored again, perhaps after a restart, has the same
-    // records.
+    // A leader writes each offset only once. So if it stored a segment again, perhaps after a restart, both copies have
+    // the same records.
     const isRepeated = covering !== null && lastEpoch(covering) === lastEpoch(segment) &&
       segment.endOffset <= covering.endOffset;
     const to = Math.min(segment.endOffset, endInLog(segment, lineage));
@@ -59,7 +59,8 @@ export function segmentsInForce<S extends SegmentEntry>(
 }
 
 /**
- * The offset up to which all records from `offset` on are stored; `offset` itself when the record there is not stored.
+ * The end of the contiguous range of stored records that starts at `offset`. Returns `offset` if the record there is
+ * not stored.
  */
 export function storedUpTo(inForce: readonly SegmentInForce[], offset: number): number {
   let end = offset;

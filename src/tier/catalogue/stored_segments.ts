@@ -39,10 +39,11 @@ export interface StoredSegmentsParts extends RemovalParts {
   readonly random: Random;
 }
 
-/** A partial listing has at least this many known segments. With their three objects each, they fit one page. */
+/** A partial listing covers at least this many known segments. At three objects per segment, they fit on one page. */
 const LISTED_SEGMENTS = 250;
 /**
- * A summary may lack at most one change per this many segments, and never more than {@link MAX_UNSUMMARIZED} changes.
+ * A summary may be behind by at most one change per this many segments, and never by more than {@link MAX_UNSUMMARIZED}
+ * changes.
  */
 const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
@@ -148,7 +149,7 @@ export class StoredSegments {
       start: this.start,
       suspects: this.suspects,
     });
-    // Segments that were copied or removed meanwhile stay as they are.
+    // Segments that were copied or removed during the listing are left unchanged.
     for (const key of inRange.keys()) {
       if (!found.segments.has(key) && this.#byKey.delete(key)) this.#onChanged();
     }
@@ -173,7 +174,10 @@ export class StoredSegments {
     if (offset === 0) this.#orphans.onListed(this.#orphansIn(objects));
   }
 
-  /** Forgets everything when the history has lost a term: a node that only reads follows each writer. */
+  /**
+   * Resets all state when a term has disappeared from the history. This can happen on a read-only node, which follows
+   * whichever cluster writes.
+   */
   #followHistory(): void {
     const [before, { history }] = [this.#history, this.#parts.rights];
     this.#history = history;
@@ -195,7 +199,7 @@ export class StoredSegments {
     const ordered = [...this.#byKey].sort(([, a], [, b]) => a.baseOffset - b.baseOffset);
     const newest = ordered.length - LISTED_SEGMENTS;
     const [key] = ordered.find(([, { endOffset }], at) => at >= newest || endOffset > offset)!;
-    // All copies of a segment begin with the same digits.
+    // Removes the id from the key. The remaining prefix is the same for all copies of a segment.
     return key.slice(0, -23);
   }
 
@@ -218,7 +222,7 @@ export class StoredSegments {
     this.isFirstOffsetCertain = true;
   }
 
-  /** Stores the summary if it lacks too many changes. Throws StoreError. */
+  /** Stores the summary if it is too many changes behind. Throws StoreError. */
   async summarize(): Promise<void> {
     const { store, rights } = this.#parts;
     const changes = this.#unsummarized;

@@ -1,6 +1,7 @@
 /**
- * Where the chunks of a compressed or encrypted segment lie, as a manifest of Aiven's plugin says. All chunks but the
- * last one hold the same number of the segment's bytes; in the object their sizes differ when they are compressed.
+ * The positions of the chunks of a compressed or encrypted segment, as recorded in a manifest of Aiven's plugin. Every
+ * chunk except the last holds the same number of segment bytes. If the chunks are compressed, their stored sizes
+ * differ.
  */
 
 import { fromBase64, toBase64 } from "../../core/bytes/base64.ts";
@@ -17,7 +18,7 @@ const MOST_OVERHEAD = 1.01;
 const OVERHEAD_BYTES = 1024;
 
 export interface ChunkIndex {
-  /** The segment's bytes in a chunk; the last one may have fewer. */
+  /** The number of segment bytes per chunk. The last chunk may have fewer. */
   readonly chunkBytes: number;
   /** Of the segment. */
   readonly totalBytes: number;
@@ -58,7 +59,7 @@ export function decodeChunkIndex(fields: ManifestFields): ChunkIndex {
   return chunkIndexOf(chunkBytes, totalBytes, sizes);
 }
 
-/** As the manifest has it: `variable` when the chunks are compressed. */
+/** Encodes the index for a manifest. Its type is `variable` when the chunks are compressed. */
 export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): object {
   const sizes = Array.from(index.positions.subarray(1), (end, chunk) => end - index.positions[chunk]!);
   const original = { originalChunkSize: index.chunkBytes, originalFileSize: index.totalBytes };
@@ -72,9 +73,9 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
 }
 
 /**
- * The sizes as Base64 of zstd of these fields: the count, the minimum of all sizes but the last, the number of bytes
- * per difference from that minimum, the differences, and the last size in full. A single size directly follows the
- * count.
+ * Encodes the sizes as these fields, compressed with zstd and then Base64-encoded: the count, the minimum of all sizes
+ * but the last, the number of bytes per difference from that minimum, the differences, and the last size in full. If
+ * there is only one size, it directly follows the count.
  */
 function encodeSizes(sizes: readonly number[]): string {
   const [last, others] = [sizes.at(-1) ?? 0, sizes.slice(0, -1)];

@@ -41,8 +41,8 @@ export interface ChunkedContentOptions extends ChunkFormat {
 }
 
 /**
- * The chunks of a segment as the content of an object. Compression runs twice: the store needs the size first, and a
- * segment is too large to keep in memory.
+ * The chunks of a segment as the content of an object. Compression runs twice, because the store needs the size in
+ * advance and a segment is too large to keep in memory.
  */
 export class ChunkedContent implements ObjectContent {
   readonly index: ChunkIndex;

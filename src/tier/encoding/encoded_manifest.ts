@@ -1,6 +1,6 @@
 /**
- * The manifests of compressed and encrypted segments. The rest of the broker sees manifests of plain segments: this
- * removes the fields about the encoding, and adds them again before a manifest is stored.
+ * The manifests of compressed and encrypted segments. The rest of the broker sees only manifests of plain segments.
+ * This module removes the encoding fields on reading, and adds them again before a manifest is stored.
  */
 
 import { fromBase64, toBase64 } from "../../core/bytes/base64.ts";
@@ -16,7 +16,7 @@ import { SEAL_BYTES } from "./segment_cipher.ts";
 export interface SegmentEncoding {
   readonly chunks: ChunkIndex;
   readonly isCompressed: boolean;
-  /** Null when it is not encrypted. The data key is as {@link KeyRing.wrap} gives it. */
+  /** Null if the segment is not encrypted. The data key has the form that {@link KeyRing.wrap} returns. */
   readonly encryption: { readonly dataKey: string; readonly aad: Uint8Array } | null;
   /** The positions of the indexes in their object, and their positions in an unencrypted object. */
   readonly indexes: readonly { readonly plain: ObjectRange; readonly stored: ObjectRange }[];

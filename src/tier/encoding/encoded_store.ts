@@ -45,7 +45,7 @@ export interface EncodedStoreParts {
   readonly format: SegmentFormat;
 }
 
-/** How many recently read chunks are cached, for readers that continue in them. */
+/** How many recently read chunks are cached for readers whose next read starts in the same chunk. */
 const KEPT_CHUNKS = 4;
 const COPY_BYTES = 512 * 1024;
 
@@ -61,7 +61,10 @@ interface Written extends ChunkFormat {
 
 export class EncodedStore extends StoreLayer {
   readonly #parts: EncodedStoreParts;
-  /** Compressed and encrypted segments by key without suffix. Readers get the manifest first, which adds them here. */
+  /**
+   * Compressed and encrypted segments, by key without suffix. A segment is added when its manifest is read, which
+   * readers always do first.
+   */
   readonly #encoded = new Map<string, KnownSegment>();
   /** The segments that are being stored. */
   readonly #written = new Map<string, Written>();
@@ -86,7 +89,7 @@ export class EncodedStore extends StoreLayer {
     }
   }
 
-  /** The range is that of the manifest as it is stored. */
+  /** `range` refers to the stored bytes of the manifest. */
   async #manifest(key: string, range?: ObjectRange): Promise<Uint8Array> {
     const { plain, encoding } = plainManifest(await this.below.get(key, range));
     if (encoding === null) return plain;
@@ -184,7 +187,8 @@ export class EncodedStore extends StoreLayer {
     try {
       await this.#put(key, content);
     } catch (error) {
-      // A retry copies the segment under another id, so this entry would stay in memory for ever.
+      // Removes the entry. A retry copies the segment under another id, so the entry would otherwise stay in memory
+      // forever.
       this.#written.delete(segmentOf(key));
       throw unreadable(key, error);
     }
@@ -236,7 +240,7 @@ export class EncodedStore extends StoreLayer {
     return chunked;
   }
 
-  /** Each of the parts is read on its own. */
+  /** Encrypts each part separately, because the parts are read separately. */
   async #sealed(
     cipher: SegmentCipher,
     bytes: Uint8Array,

@@ -10,7 +10,7 @@ import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_
 const MARK = encodeUtf8("sluice-encoding-1");
 const LENGTH_BYTES = 4;
 
-/** The indexes, then a manifest that has only the encoding, its length and a mark. */
+/** Appends to the indexes a manifest that contains only the encoding, followed by that manifest's length and a mark. */
 export function withEncodingCopy(
   indexes: Uint8Array,
   encoding: Omit<SegmentEncoding, "indexes">,

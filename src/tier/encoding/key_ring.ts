@@ -1,6 +1,6 @@
 /**
- * The RSA key pairs that protect the data keys of encrypted segments. A manifest names the pair and has the data key
- * encrypted with it: OAEP with SHA3-512, as Aiven's plugin does.
+ * The RSA key pairs that protect the data keys of encrypted segments. A manifest names a pair and contains the data
+ * key, encrypted with that pair. As in Aiven's plugin, the encryption is OAEP with SHA3-512.
  */
 
 import {
@@ -35,7 +35,7 @@ export class KeyRing {
     this.#pairs = new Map([...pairs].map(([id, texts]) => [id, keyPairOf(id, texts)]));
   }
 
-  /** A data key as a manifest has it, encrypted with the pair of this id. */
+  /** Encrypts a data key with the pair `id`, and returns it in the form used in manifests. */
   wrap(id: string, dataKey: Uint8Array): string {
     return `${id}:${toBase64(publicEncrypt({ key: this.#pairOf(id).publicKey, ...OAEP }, dataKey))}`;
   }

@@ -1,7 +1,7 @@
 /**
- * Objects that are encrypted as a whole and stored beside encrypted segments: a line with the data key, in the format
- * of manifests, then the sealed content. The object's key is authenticated too, so that one object cannot replace
- * another.
+ * Objects that are encrypted as a whole and stored next to encrypted segments. Each has a line with the data key, in
+ * the format of manifests, followed by the sealed content. The object's key is authenticated too, so that one object
+ * cannot be substituted for another.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";

@@ -58,7 +58,7 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
   }
 }
 
-/** The histories of all clusters that share a store, as one. Throws StoreError. */
+/** Merges the histories of all clusters that share a store. Throws StoreError. */
 export async function readHistories(store: ObjectStore): Promise<History> {
   const marks = await clustersIn(store);
   const histories = await Promise.all(marks.map((clusterId) => readHistory(store, clusterId)));

@@ -1,6 +1,7 @@
 /**
- * A leader's decision that stored objects are not part of its partition: after an unclean election, or after a restore
- * within a term. The decision is stored beside the objects, so that readers without the leader's log follow it too.
+ * A leader's decision that stored objects are not part of its partition. This happens after an unclean election, or
+ * after a restore within a term. The decision is stored next to the objects, so that readers without the leader's log
+ * follow it too.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -15,7 +16,10 @@ import {
 import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
 import { startOf } from "../catalogue/segments_in_force.ts";
 
-/** By the stem of an object's name: the offset from which a segment does not count, and 0 for a start marker. */
+/**
+ * Maps the stem of an object's name to the offset from which the segment is discarded. The value is 0 for a start
+ * marker.
+ */
 export type Discards = ReadonlyMap<string, number>;
 
 /** Enough for a million segments. */

@@ -37,7 +37,10 @@ export function fieldsOfId(id: Uuid): IdFields | null {
   return { term: toHex(scratch.subarray(0, 6)), lastCrc: new DataView(scratch.buffer).getUint32(8) };
 }
 
-/** The term in which an object was stored; {@link NO_TERM} when its key has none. Names of backups begin with it. */
+/**
+ * The term in which an object was stored; {@link NO_TERM} if its key has no term. The name of a backup begins with its
+ * term.
+ */
 export function termOfKey(key: string): string {
   if (key.startsWith(BACKUP)) return /\/([0-9a-f]{12})_[^/]*$/.exec(key)?.[1] ?? NO_TERM;
   const id = idOfKey(key);
@@ -63,7 +66,7 @@ export class History {
     return this === History.ANY || term === NO_TERM || this.#terms.has(term) || isForgotten(term, this.terms);
   }
 
-  /** Whether this history continues an earlier history, and has discarded nothing of it. */
+  /** Whether this history continues an earlier history without discarding any part of it. */
   continues(earlier: History): boolean {
     return earlier === this || earlier.terms.every((term) => this.has(term));
   }

@@ -41,13 +41,16 @@ export async function divergingSegments(
 ): Promise<Divergence[]> {
   const { log } = comparison;
   const found: Divergence[] = [];
-  /** One term has one sequence of records: below a matching batch, all its segments match. */
+  /**
+   * A term has only one sequence of records. So if one batch matches, all segments of that term below the batch match
+   * too.
+   */
   const matching = new Set([currentTerm]);
   const overlapping = segments.filter(({ endOffset }) => endOffset > log.logStartOffset);
   for (const segment of overlapping.sort((a, b) => b.endOffset - a.endOffset)) {
     const fields = fieldsOfId(segment.id);
     const term = fields?.term ?? NO_TERM;
-    // A later leader has stored this segment, and this leader does not know yet that it is deposed.
+    // Skips a segment that a later leader has stored. This leader is deposed but does not know it yet.
     if (term === currentTerm && lastEpoch(segment) > log.epochs.latestEpoch) continue;
     const from = Math.max(startOf(segment), log.logStartOffset);
     let offset = endOfSameEpochs(segment, log, from);
@@ -63,8 +66,8 @@ export async function divergingSegments(
 }
 
 /**
- * The first offset from `from` on whose leader epoch differs between the segment and the log, or that only one of them
- * has.
+ * Finds the first offset at or after `from` where the segment and the log differ: the leader epochs are different, or
+ * only one of them has the offset.
  */
 function endOfSameEpochs(segment: SegmentEntry, log: PartitionLog, from: number): number {
   const end = Math.max(from, Math.min(segment.endOffset, log.logEndOffset));
@@ -80,15 +83,16 @@ function endOfSameEpochs(segment: SegmentEntry, log: PartitionLog, from: number)
 }
 
 /**
- * Whether a segment and the log have the same batch at an offset; null when one of them has no batch there. `crc` is
- * that of the stored batch, if it is known. Throws StoreError.
+ * Whether a segment and the log have the same batch at an offset; null if either has no batch there. `crc` is the CRC
+ * of the stored batch, if known. Throws StoreError.
  */
 export async function hasSameBatch(
   { store, partition, log }: Comparison,
   segment: SegmentEntry,
   { offset, crc }: { readonly offset: number; readonly crc?: number | undefined },
 ): Promise<boolean | null> {
-  // The repair of the log waits for this comparison.
+  // Skips an unreadable part of the log instead of waiting, because the repair of the log itself waits for this
+  // comparison.
   if ((log.integrity.unreadableFrom(offset)?.from ?? Infinity) <= offset) return null;
   const localCrc = crcAt(await readLocal(log, offset), offset);
   if (localCrc === null) return null;
@@ -108,7 +112,10 @@ export async function hasSameBatch(
   return storedCrc === null ? null : storedCrc === localCrc;
 }
 
-/** Some batches of a log, from the one that holds `offset` on. Throws StoreError, so that the task is tried again. */
+/**
+ * Reads some batches of a log, starting with the batch that holds `offset`. Throws StoreError, so that the task is
+ * retried.
+ */
 export function readLocal(log: PartitionLog, offset: number): Promise<Uint8Array> {
   return readSlice(log, offset, log.logEndOffset).catch((error) => {
     throw new StoreError(messageOf(error));

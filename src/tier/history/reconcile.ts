@@ -45,7 +45,7 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
   );
 }
 
-/** The end offset of the partition according to its store alone. The newest batches may lack their manifest. */
+/** The end offset of the partition, based only on the store. The newest batches may have no manifest yet. */
 async function storedEnd({ store, stored, log }: Reconciliation): Promise<number> {
   let end = Math.max(stored.start, segmentsInForce(stored.all, ANY_LINEAGE).at(-1)?.to ?? 0);
   for (const [key, { objects: { [LOG]: batches }, isRepairable }] of stored.incomplete) {
@@ -57,7 +57,7 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
       end = Math.max(end, (await BatchSurvey.of(store, surveyed, log.context)).segment.endOffset);
     } catch (error) {
       if (!(error instanceof DamagedObjectError)) throw error;
-      // Its first offset is reported as missing, and the object stays.
+      // The object is kept, and its first offset is reported as missing.
       end = baseOffsetOf(key) + 1;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * A store that only one history of a cluster changes. Each node reads the claim regularly, and renews it when no other
- * node has. README.md in the folder above explains when a history takes the store over.
+ * A store that only one history of a cluster may change. Each node reads the claim regularly, and renews it unless
+ * another node has already done so. README.md in the folder above explains when a history takes the store over.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -19,7 +19,10 @@ export interface WriterStoreParts {
   readonly clusterId: string;
   readonly platform: Pick<Platform, "clock" | "random">;
   readonly logger: Logger;
-  /** Whether the node starts from a different directory than before. In that case the original node may come back. */
+  /**
+   * Whether the node starts from a different directory than before. If so, it may be a copy, and the original node may
+   * come back.
+   */
   readonly isCopy: boolean;
   readonly history: () => History;
   /** True while this node's metadata are certainly recent. */
@@ -31,7 +34,10 @@ export interface WriterStoreParts {
 
 /** A claim expires after this many renewal intervals without a change. A live cluster skips at most one renewal. */
 const LEASE_RENEWALS = 4;
-/** After another writer was seen alive, it must be silent for this many leases, because it may only be restarting. */
+/**
+ * If another writer was seen alive, it must be silent for this many leases before a takeover, because it may only be
+ * restarting.
+ */
 const RIVAL_LEASES = 15;
 
 type Decision = Pick<Claim, "state" | "takeover">;
@@ -46,7 +52,10 @@ export class WriterStore extends StoreLayer implements StoreRights {
   #tentativeSinceMs = Infinity;
   /** The last renewal that was seen, and since when. */
   #seen: { readonly renewal: string; readonly sinceMs: number } | null = null;
-  /** The longest renewal interval in all claims that were seen: the former writer may have other configs. */
+  /**
+   * The longest renewal interval of all claims seen so far. The former writer may be configured with a different
+   * interval.
+   */
   #slowestRenewalMs = 0;
   #damagedSinceMs = Infinity;
   /** The last term in which this process had the claim. */
@@ -136,7 +145,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
-    // A full store rejects the renewal. Removals must still work then.
+    // Records the check before the renewal. A full store rejects the renewal, but removals must still work.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
     if (decision === null || isOwn && isRenewed && decision.state === claim.state) return;
     this.#onChecked(await this.#write(decision, history), { beganMs, history });
@@ -155,7 +164,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * A corrupt claim is an error until it has stayed corrupt for a lease. Then it counts as a claim of another history.
+   * A corrupt claim causes an error at first. After it has stayed corrupt for a whole lease, it counts as a claim of
+   * another history.
    */
   async #read(): Promise<Claim | null> {
     const { store, clusterId, renewalMs } = this.#parts;
@@ -179,7 +189,10 @@ export class WriterStore extends StoreLayer implements StoreRights {
     return { state: isOver ? "firm" : state, takeover };
   }
 
-  /** Decides about a claim that is not from the current term. Null leaves the store to its writer. */
+  /**
+   * Decides how to handle a claim that is not from the current term. Null means that the current writer keeps the
+   * store.
+   */
   #decide(claim: Claim | null, history: History, isRenewed: boolean): Decision | null {
     const own = this.#own;
     if (claim === null) {
@@ -193,8 +206,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
-      // If this node has a claim of its own, only its controller has changed. Otherwise the cluster has crashed, or
-      // this is a copy of a live cluster, which will object at its next check.
+      // If this node has its own claim, only the controller has changed. Otherwise either the cluster has crashed, or
+      // this node is a copy of a live cluster. A live cluster will contest the claim at its next check.
       return own === null ? { state: "tentative", takeover } : this.#continued(claim);
     }
     const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
@@ -206,7 +219,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
       ? silentMs >= RIVAL_LEASES * leaseMs
       : claim.state === "released" || silentMs >= leaseMs;
     if (!isOver) return null;
-    // A claim of an earlier term that nobody renews was stored by a delayed request.
+    // If a claim is from an earlier term and nobody renews it, a delayed request has stored it.
     return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
   }
 

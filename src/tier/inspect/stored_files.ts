@@ -12,7 +12,7 @@ import { INDEXES, LOG } from "../catalogue/object_keys.ts";
 import { type ObjectStore, StoreError } from "../store/object_store.ts";
 import type { IndexPart, TieredSegment } from "../catalogue/segment_manifest.ts";
 
-/** The size of one read: a request takes long, however little it returns. */
+/** The size of one read. It is large, because even a small request takes long. */
 const PIECE_BYTES = 8 * 1024 * 1024;
 
 const indexParts: Readonly<Record<string, IndexPart>> = {

@@ -19,7 +19,7 @@ export async function verifyBackup(
     try {
       await verifyObject(key, await store.get(key), report);
     } catch (error) {
-      // Old versions are removed while a cluster writes new ones.
+      // A missing version is not an error, because a running cluster removes old versions as it writes new ones.
       if (error instanceof StoreError && error.isMissing) continue;
       if (!(error instanceof StoreError)) throw error;
       report.damage(key, error.message);

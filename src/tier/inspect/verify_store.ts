@@ -56,7 +56,8 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   const folder = `${topic}-${topicId}/${index}`;
   report.counts.partitions++;
   for (const [key, reason] of faults) report.damage(key, reason);
-  // Segments without their batches are reported by their names. So is a manifest that hides its segment's records.
+  // Segments whose batches are missing are reported by name. A manifest that hides its segment's records is reported by
+  // name, too.
   const described = segmentsInForce(partition.withoutBatches.map((key) => segments.get(key)!), ANY_LINEAGE);
   for (
     const { from, to } of faults.size > 0 ? [] : missingIn(partition).flatMap((gap) => gapsIn(described, gap))
@@ -67,7 +68,7 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   for (const [key, segment] of segments) await verifyStored({ key, segment, partition }, options);
 }
 
-/** Objects that form no segment, such as those that a broker leaves when it ends during a copy. */
+/** Reports objects that belong to no segment. A broker leaves such objects behind if it exits during a copy. */
 function noteOrphans({ objects }: StoredPartition, report: VerifyReport): void {
   for (const key of objects.others) report.note(key, "is an unknown object");
   for (const key of objects.foreign) {

@@ -1,6 +1,6 @@
 /**
- * The memory that all reads of stored segments share, and the queue for it. An unread stretch stays for a while even
- * when other reads wait: otherwise many slow readers would evict each other's stretches.
+ * The memory that all reads of stored segments share, and the queue of reads that wait for it. An unread stretch is
+ * kept for a while even when other reads wait. Otherwise many slow readers would evict each other's stretches.
  */
 
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -11,7 +11,7 @@ import type { Stretch } from "./stretch.ts";
 /** The limit for all stretches together. */
 const MAX_BYTES = 96 * 1024 * 1024;
 /**
- * How long an unread stretch stays while other reads need its memory, and how long an unused stretch stays in any case.
+ * How long an unread stretch is kept while other reads need its memory, and how long an unused stretch is kept at most.
  */
 const UNREAD_MS = 10_000;
 const UNUSED_MS = 30_000;
@@ -41,8 +41,8 @@ export interface ReadLimits {
 
 export class ReadMemory {
   /**
-   * Buffers are reused: allocating new ones would cost as much as the read. Another thread writes the responses of a
-   * bucket into them.
+   * Buffers are reused, because allocating a new buffer would cost as much as the read. Another thread writes the
+   * bucket's responses into them.
    */
   readonly buffers = new ReadBuffers({
     stepBytes: STRETCH_BYTES / 4,
@@ -66,8 +66,7 @@ export class ReadMemory {
   }
 
   /**
-   * Queues `read`. It gets fewer bytes than it wants if other reads wait. Returns false when too many reads already
-   * wait.
+   * Queues `read`. If other reads are waiting, it gets fewer than `wantedBytes`. Returns false when the queue is full.
    */
   add(read: StretchRead, wantedBytes: number): boolean {
     if (this.#waiting.length >= this.#limits.waiting()) return false;
@@ -129,7 +128,7 @@ export class ReadMemory {
     this.#heldBytes += held.stretch.bytes.length;
   }
 
-  /** Whether there is room for one more read. */
+  /** Tries to make room for one more read, and returns whether there is room. */
   #makeRoom(): boolean {
     const nowMs = this.#platform.clock.monotonicMs();
     const isFull = () => this.#heldBytes + this.#runningBytes + this.#nextBytes > MAX_BYTES;

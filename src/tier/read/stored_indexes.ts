@@ -64,7 +64,10 @@ export class StoredIndexes {
     return this.#offsets.offsets.positionFor(offset);
   }
 
-  /** An offset in the segment before which all its records are older than `timestampMs`. Throws StoreError. */
+  /**
+   * Returns an offset in the segment such that all earlier records of the segment are older than `timestampMs`. Throws
+   * StoreError.
+   */
   async offsetBefore(segment: SegmentEntry, timestampMs: Long): Promise<number> {
     const decode = (bytes: Uint8Array) => TimeIndex.decode(segment.baseOffset, bytes);
     const index = await this.#read(segment, "timestamp", decode).catch(withoutIndex);
@@ -117,7 +120,8 @@ export class StoredIndexes {
         return null;
       });
       if (first !== null) return first;
-      // No cache has the whole object, and its length distinguishes a truncated object from a failed request.
+      // Reads the whole object, which bypasses the caches. Its length distinguishes a truncated object from a failed
+      // request.
       const bytes = (await store.get(key)).subarray(position, position + byteLength);
       const second = bytes.length === byteLength ? verified(bytes) : null;
       if (second === null) throw new DamagedObjectError(key, `${part} index`);

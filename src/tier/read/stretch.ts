@@ -34,7 +34,7 @@ export class Stretch implements StretchPlace {
     this.endPosition = place.endPosition;
     this.bytes = bytes;
     this.#aborted = aborted;
-    // The bytes include batches before `from`, which were deleted or are in force in another segment.
+    // The bytes may include batches before `from`. These batches were deleted, or another segment is in force for them.
     this.#index = new OffsetIndex(bytes.length === 0 ? place.from : new BatchView(bytes).baseOffset);
     let indexedAt = 0;
     const cursor = new BatchCursor(bytes);

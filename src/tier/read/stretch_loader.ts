@@ -16,14 +16,15 @@ import { Stretch, type StretchPlace } from "./stretch.ts";
 /** The approximate size of one read. A larger batch is read whole. */
 export const STRETCH_BYTES = 2 * 1024 * 1024;
 /**
- * The read size for a sequential reader: a bucket's latency is the same for small and large reads. Larger reads need
- * newly allocated memory each time, and other work would wait for that: copying 8 MiB took 5 ms, and 2 MiB 0.15 ms.
+ * The read size for a sequential reader. It is larger, because a bucket has the same latency for small and large reads.
+ * Still larger reads would need newly allocated memory each time, which would block other work: copying 8 MiB took 5
+ * ms, but 2 MiB only 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
 
 export interface StretchLoaderParts extends StoredIndexesParts {
   readonly log: () => PartitionLog;
-  /** Rejects with StoreError when the store does not provide them. */
+  /** Returns the segments in force. Rejects with StoreError when they cannot be read from the store. */
   readonly inForce: () => Promise<readonly SegmentInForce[]>;
 }
 
@@ -44,8 +45,8 @@ export class StretchLoader {
   }
 
   /**
-   * The stretch of about `byteLength` that holds `offset`; `before` is the stretch that ends at `offset`, if known.
-   * Throws StoreError.
+   * Loads the stretch of about `byteLength` bytes that holds `offset`. `before` is the stretch that ends at `offset`,
+   * if known. Throws StoreError.
    */
   async load(offset: number, before: StretchPlace | undefined, byteLength = STRETCH_BYTES): Promise<Stretch> {
     const inForce = await this.#parts.inForce();
@@ -72,7 +73,7 @@ export class StretchLoader {
       const isLast = position >= found.segment.sizeBytes;
       if (to <= offset && !isLast) continue;
       const place = {
-        // Earlier offsets are in force in another segment, which may have different records for them.
+        // Excludes earlier offsets: another segment is in force for them, and it may have different records.
         from: Math.max(found.from, Math.min(from, offset)),
         to: isLast ? found.to : to,
         segmentKey,
@@ -101,14 +102,16 @@ export class StretchLoader {
     return size <= bytes.length || checkFrame(bytes, 0, remaining) !== null ? bytes : await get(size);
   }
 
-  /** Other work goes first: a consumer that catches up would keep the event loop and a processor busy. */
+  /**
+   * Yields to other work first. Otherwise a consumer that catches up would keep the event loop and a processor busy.
+   */
   async #checked(bytes: Uint8Array, segment: SegmentInForce, place: ReadPlace) {
     const { context: loop } = this.#parts.log();
     const background = { ...loop, clients: this.#clients ??= new RecentClients(loop.activity) };
     return await runSteps(this.#check(bytes, segment, place), { loop, what: "tier: check", background });
   }
 
-  /** The offsets of the whole batches that count, and how many bytes they take. */
+  /** Returns the offset range and the byte length of the complete batches that are in force. */
   *#check(bytes: Uint8Array, { segment, to }: SegmentInForce, { position, offset }: ReadPlace) {
     const damaged = (what: string) => new DamagedObjectError(this.#keyOf(segment) + LOG, what);
     const batch = new BatchView(bytes);
@@ -134,16 +137,19 @@ export class StretchLoader {
   }
 
   /**
-   * The aborted transactions with records in a stretch, in the order of their ends. The stretch's segment lists those
-   * that were aborted before it was copied. Kafka lists each transaction in the segment that holds its marker, perhaps
-   * much later.
+   * The aborted transactions with records in a stretch, ordered by their end. The stretch's segment lists the
+   * transactions that were aborted before it was copied. Kafka instead lists each transaction in the segment that holds
+   * its marker, which may be a much later segment.
    */
   async #abortedIn(parts: readonly SegmentInForce[], place: StretchPlace): Promise<TxnIndexEntry[]> {
-    /** Keyed by marker: the first source that lists a transaction knows best where it began. */
+    /**
+     * Keyed by marker. The first entry for a transaction wins, because the first source knows best where the
+     * transaction began.
+     */
     const found = new Map<number, TxnIndexEntry>();
     for await (const entry of this.#abortedFrom(parts, place)) {
       if (entry.firstOffset < place.to && !found.has(entry.lastOffset)) found.set(entry.lastOffset, entry);
-      // Transactions that end later began after the last stable offset of that time.
+      // The search can stop: transactions that end later began after this entry's last stable offset.
       if (entry.lastStableOffset >= place.to) break;
     }
     return [...found.values()].sort((one, two) => one.lastOffset - two.lastOffset);
@@ -154,7 +160,7 @@ export class StretchLoader {
     parts: readonly SegmentInForce[],
     { from, to }: StretchPlace,
   ): AsyncGenerator<TxnIndexEntry> {
-    // Query the log first: while the store responds, the log may delete its segments.
+    // Queries the log first, because the log may delete its segments while the store request is in flight.
     const log = this.#parts.log();
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {
@@ -172,8 +178,8 @@ export class StretchLoader {
 }
 
 /**
- * Where a read from `position` on ends. The boundaries are the same for all readers, wherever they began, so that they
- * soon request the same ranges, which are cached by name.
+ * The end position of a read that starts at `position`. All readers use the same boundaries, wherever they began. So
+ * they soon request identical ranges, which the cache can find by name.
  */
 function endOfRead(position: number, byteLength: number): number {
   return (Math.floor((position + STRETCH_BYTES / 2) / byteLength) + 1) * byteLength;

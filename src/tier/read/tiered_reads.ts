@@ -10,12 +10,13 @@ import type { HeldStretch, ReadMemory } from "./read_memory.ts";
 import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
 
-/** "on-disk" when the remaining records from an offset on begin at the start of the local log. */
+/** "on-disk" means that the next records at or after the offset are at the start of the local log. */
 export type TieredRead = TieredBatches | "coming" | "failed" | "on-disk";
 
 export interface TieredBatches {
   /**
-   * Whole batches; none when the first is larger than requested. The bytes may change once {@link release} is called.
+   * Whole batches; empty if the first batch is larger than requested. The bytes may change once {@link release} is
+   * called.
    */
   readonly bytes: Uint8Array;
   /** To be called once. */
@@ -28,8 +29,8 @@ export interface TieredReadsParts {
   readonly memory: ReadMemory;
   readonly clock: Clock;
   /**
-   * Where the local log begins. The log serves later records, because it knows what is replicated: the store may have
-   * more than a new leader knows to be committed.
+   * The start of the local log. Later records are served from the log, because only the log knows which records are
+   * replicated. The store may have records that a new leader does not yet know to be committed.
    */
   readonly endOffset: () => number;
   /** Called when a stretch has arrived, or could not be read. */
@@ -96,7 +97,7 @@ export class TieredReads {
   async stretchAt(offset: number): Promise<Stretch> {
     const held = this.#find(offset);
     if (held === undefined) return await this.#load(offset);
-    // No caller reports when the stretch's bytes are no longer needed.
+    // The bytes are lent permanently, because no caller reports when they are no longer needed.
     this.#parts.memory.lend(held);
     return held.stretch;
   }
@@ -112,7 +113,8 @@ export class TieredReads {
   }
 
   /**
-   * The offset of the next records, according to the stretches in memory: the topic may have been compacted earlier.
+   * The offset of the next records, according to the stretches in memory. Offsets may have gaps, because the topic may
+   * have been compacted earlier.
    */
   #nextRecords(offset: number): number {
     const stretch = this.#find(offset)?.stretch;

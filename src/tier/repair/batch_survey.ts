@@ -106,7 +106,8 @@ export class BatchSurvey {
     const [marker, firstOffset] = [endTxnMarkerOf(batch), this.open.get(producerId)];
     if (marker === null || firstOffset === undefined) return;
     this.open.delete(producerId);
-    // Earlier segments may have other open transactions. A low last stable offset only makes readers look further.
+    // The last stable offset is unknown, because earlier segments may have open transactions. 0 is safe: readers only
+    // scan more segments.
     if (marker.aborted) this.aborted.push({ producerId, firstOffset, lastOffset, lastStableOffset: 0 });
   }
 }

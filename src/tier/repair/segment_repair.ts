@@ -29,7 +29,7 @@ export interface SegmentToRepair {
   readonly key: string;
   /** Its objects in the last listing. */
   readonly objects: SegmentObjects;
-  /** As its manifest described it, if that is known. */
+  /** The segment as its manifest described it, if known. */
   readonly known: SegmentEntry | undefined;
 }
 
@@ -56,8 +56,8 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     ...segment,
     ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
   };
-  // The indexes or the manifest stay unusable until the last request, so no reader combines an old object with a new
-  // one.
+  // Keeps either the indexes or the manifest unusable until the last request, so that no reader combines an old object
+  // with a new object.
   await store.put(key + INDEXES, stored === undefined ? indexes : contentOf(new Uint8Array(0)));
   await store.put(key + MANIFEST, contentOf(encodeManifest(partition, repaired)));
   if (stored !== undefined) await store.put(key + INDEXES, indexes);
@@ -75,7 +75,9 @@ async function readManifest(
   throw new StoreError(`repair ${key}: its manifest is not listed yet`);
 }
 
-/** Reads on from `offset`, in the store and on the disk, until the segment's open transactions have ended. */
+/**
+ * Continues reading from `offset`, in the store and on the disk, until all open transactions of the segment have ended.
+ */
 async function findMarkers({ log, loader }: RepairParts, survey: BatchSurvey, offset: number): Promise<void> {
   let stretch: Stretch | undefined;
   while (survey.open.size > 0 && offset < log.logEndOffset) {

@@ -1,4 +1,7 @@
-/** The damage of a partition in its store: repairs the objects that can be rebuilt, and reports the rest. */
+/**
+ * Tracks the damaged objects of a partition in its store. Repairs the objects that can be rebuilt, and reports the
+ * rest.
+ */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -44,15 +47,17 @@ export class StoreDamage {
   }
 
   /**
-   * Forgets the faults, because somebody may have replaced the objects with good copies. Reads find the remaining
-   * faults again.
+   * Clears the recorded faults, because somebody may have replaced the objects with good copies. Reads will detect the
+   * remaining faults again.
    */
   clear(): void {
     this.#faults.clear();
     this.#unusable.clear();
   }
 
-  /** The segments in force, by `select`. Damaged ones are left out if other copies have all their records. */
+  /**
+   * Chooses the segments in force with `select`. A damaged segment is left out if other copies have all its records.
+   */
   choose(
     segments: readonly SegmentEntry[],
     select: (segments: readonly SegmentEntry[]) => SegmentInForce[],
@@ -88,7 +93,7 @@ export class StoreDamage {
   /** Repairs one segment; false when none is left. Throws StoreError. */
   async repairNext(state: TierState): Promise<boolean> {
     const { stored, logger } = this.#parts;
-    // The newest first: the markers of a segment's transactions may be in the next ones.
+    // Repairs the newest segment first, because the markers of a segment's transactions may be in later segments.
     const [next] = this.#repairable(state).sort(([a], [b]) => baseOffsetOf(b) - baseOffsetOf(a));
     if (next === undefined) return false;
     const [key, { objects }] = next;
@@ -124,7 +129,7 @@ export class StoreDamage {
     );
   }
 
-  /** Batches without a manifest are usually those of a failed copy. They count only where records are missing. */
+  /** Batches without a manifest usually come from a failed copy. They are needed only if they cover missing records. */
   #isNeeded(key: string, { inForce, missing }: Omit<TierState, "log">): boolean {
     const { stored } = this.#parts;
     const known = stored.get(key);

@@ -1,7 +1,7 @@
 /**
  * Chooses the source of the credentials for S3 and MSK, in this order: the configs, a web identity, the profile, the
- * container and the instance. AWS's providers then get the credentials. AWS's own provider chain is not used: it tries
- * the next source when one fails, and that source may belong to somebody else.
+ * container and the instance. AWS's providers then get the credentials. AWS's own provider chain is not used, because
+ * it tries the next source after a failure, and that source may hold somebody else's credentials.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -117,7 +117,7 @@ export class CredentialFinder {
     const what = `credentials of the profile "${name}"`;
     const { tokenService, instanceEndpoint } = this.#sources;
     const usesInstance = credentialSource === "Ec2InstanceMetadata";
-    // The provider ignores AWS_EC2_METADATA_DISABLED here.
+    // Checks this here, because the provider ignores AWS_EC2_METADATA_DISABLED in this case.
     if (usesInstance && instanceEndpoint === null) {
       throw new StoreError(
         `${what}: credential_source is ${credentialSource}, and instance metadata is disabled`,

@@ -4,7 +4,7 @@ import type { Profiles } from "../../platform/aws.ts";
 
 export const DEFAULT_PROFILE = "default";
 
-/** The settings that name a source of credentials, even an incomplete one. */
+/** The settings that select a source of credentials, even if that source is not completely configured. */
 const SOURCE_SETTING =
   /^(aws_access_key_id|role_arn|source_profile|web_identity_token_file|login_session|credential_|sso_)/;
 

@@ -40,7 +40,10 @@ export interface S3Request {
   readonly body?: Uint8Array<ArrayBuffer>;
   /** The maximum size of the response; 64 MiB by default. */
   readonly maxBytes?: number;
-  /** A buffer of the exact size of the response; the response may still arrive in another buffer. */
+  /**
+   * A buffer for the response, with exactly the response's size. The response may still be returned in a different
+   * buffer.
+   */
   readonly into?: Uint8Array | undefined;
   /** Lower limits than {@link TRIES} and {@link TIMEOUT_MS}. */
   readonly tries?: number;
@@ -82,7 +85,7 @@ const SKEW_MS = 60_000;
 const BACKOFF = { firstMs: 200, maxMs: 5_000 };
 /** The minimum back-off after status 429: R2 and Google Cloud Storage accept one write per key per second. */
 const THROTTLED_MS = 1_000;
-/** How much is hashed in one turn of the event loop; it takes about half a millisecond. */
+/** How many bytes are hashed in one turn of the event loop. This takes about half a millisecond. */
 const HASH_STEP_BYTES = 256 * 1024;
 
 /** Facts about the service that a signature needs. */
@@ -192,8 +195,8 @@ export class S3Client {
   }
 
   /**
-   * Parses the XML error response of a service. Only its error code proves that an object is missing: a proxy may
-   * return 404 for a service that it cannot reach.
+   * Parses the XML error response of a service. Only the error code in the body proves that an object is missing,
+   * because a proxy may return 404 for a service that it cannot reach.
    */
   #refused(what: string, { status, headers, text, place }: Refusal): Failure {
     // Google Cloud Storage gives the reason in Details.
@@ -231,7 +234,7 @@ export class S3Client {
   }
 }
 
-/** Content-MD5 is the one checksum that all services check, and Object Lock demands one. */
+/** Content-MD5 is the only checksum that all services check, and Object Lock requires a checksum. */
 async function md5Of(body: Uint8Array, timers: Timers): Promise<string> {
   const hash = createHash("md5");
   for (let at = 0; at < body.length; at += HASH_STEP_BYTES) {

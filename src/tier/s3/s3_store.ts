@@ -13,8 +13,8 @@ import { type HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.
 import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
 
 /**
- * The size of a part in a multipart upload; smaller objects need none. A segment of 2 GiB has 256 of the 10,000 allowed
- * parts.
+ * The size of a part in a multipart upload. Smaller objects are uploaded in one request. A segment of 2 GiB has 256 of
+ * the 10,000 allowed parts.
  */
 const PART_BYTES = 8 * 1024 * 1024;
 /** Separates the key of an incomplete object from the id of its upload. */
@@ -39,14 +39,15 @@ export class S3Store implements ObjectStore {
     if (content.byteLength > PART_BYTES) return await this.#putInParts(this.#prefix + key, content);
     const body = await partOf(content, 0);
     const answer = await this.#client.send({ method: "PUT", key: this.#prefix + key, body });
-    // A proxy's own page, such as its login, may come with status 200.
+    // A proxy may return its own page, such as a login page, with status 200.
     if (answer.etag === null && answer.body.length > 0) {
       throw new StoreError(`PUT ${key}: the response has no ETag; the endpoint may not be an S3 service`);
     }
   }
 
   async #putInParts(key: string, content: ObjectContent): Promise<void> {
-    // Google Cloud Storage wants a Content-Length, which only a body guarantees.
+    // Sends an empty body, because Google Cloud Storage requires a Content-Length, and only a body guarantees that
+    // header.
     const begun = await this.#client.text({
       method: "POST",
       key,
@@ -72,7 +73,7 @@ export class S3Store implements ObjectStore {
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = new TextEncoder().encode(xml);
       const completed = await this.#client.text({ method: "POST", key, query: { uploadId }, body });
-      // The service may begin its response before it knows whether the request succeeds.
+      // Checks the body, because the service may begin its response before it knows whether the request succeeds.
       if (!isAnswer(completed, "CompleteMultipartUploadResult")) {
         const [code = "the response does not confirm that the upload is complete"] = elementsIn(
           completed,
@@ -82,7 +83,8 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // MinIO and R2 forget a completed upload, even if the response was lost. A new upload helps.
+      // MinIO and R2 forget an upload once it is completed, even if the response was lost. The error is made retriable,
+      // because a new upload can succeed.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }
@@ -105,7 +107,7 @@ export class S3Store implements ObjectStore {
   }
 
   async list(prefix: string, options: ListOptions = {}): Promise<StoredObject[]> {
-    // The consoles of services make a folder as an empty object whose key ends with a slash.
+    // Skips folders. The consoles of services create a folder as an empty object whose key ends with a slash.
     return (await this.#listAll(prefix, options)).filter(({ key }) => !key.endsWith("/"));
   }
 
@@ -154,7 +156,7 @@ export class S3Store implements ObjectStore {
       const [token] = elementsIn(page, "NextContinuationToken");
       const following = token ?? elementsIn(page, "NextMarker")[0];
       position = { [token === undefined ? "marker" : "continuation-token"]: following };
-      // Objects that a listing lacks count as deleted, so an incomplete listing must fail.
+      // An incomplete listing must fail, because objects that are missing from a listing count as deleted.
       const isLast = elementsIn(page, "IsTruncated")[0] !== "true";
       if (
         !isAnswer(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))
@@ -174,7 +176,7 @@ export class S3Store implements ObjectStore {
     try {
       await this.#client.send({ method: "DELETE", key: name! });
     } catch (error) {
-      // Google Cloud Storage refuses to delete an object that is absent.
+      // Ignores a missing object. Google Cloud Storage returns an error when asked to delete one.
       if (!(error instanceof StoreError && error.isMissing)) throw error;
     }
   }

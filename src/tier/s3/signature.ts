@@ -1,4 +1,4 @@
-/** Signs requests to S3 and compatible services, and the URLs that are tokens of MSK (AWS Signature Version 4). */
+/** Signs requests to S3 and compatible services, and the URLs that MSK uses as tokens (AWS Signature Version 4). */
 
 import { createHash, createHmac } from "node:crypto";
 
@@ -9,7 +9,7 @@ export interface SignedRequest {
   readonly method: string;
   /** Its path and query must be encoded as by {@link encodeKey}. */
   readonly url: URL;
-  /** All of them are signed; names in lower case. */
+  /** All these headers are signed. Their names must be in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly hasBody: boolean;
 }
@@ -26,7 +26,7 @@ const ALGORITHM = "AWS4-HMAC-SHA256";
 const UNSIGNED = "UNSIGNED-PAYLOAD";
 const HASH_OF_NOTHING = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
-/** The headers of the request with those that sign it. */
+/** Returns the headers of the request plus the signature headers. */
 export function signedHeaders(request: SignedRequest, options: SigningOptions): Record<string, string> {
   const { time, credential, sign } = signerOf("s3", options);
   const token = options.credentials.sessionToken;
@@ -92,7 +92,7 @@ export function encodeKey(key: string): string {
   return key.split("/").map(encodePart).join("/");
 }
 
-/** A query as it is signed. It is sent in the same form, because services differ in what `+` means. */
+/** Encodes a query for signing. The query is sent in the same form, because services interpret `+` differently. */
 export function encodeQuery(pairs: readonly [string, string][]): string {
   return pairs.toSorted(byName).map((pair) => pair.map(encodePart).join("=")).join("&");
 }

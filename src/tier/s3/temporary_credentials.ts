@@ -5,7 +5,7 @@ import type { AwsCredentials, IssuedCredentials } from "../../platform/aws.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { StoreError } from "../store/object_store.ts";
 
-/** Credentials are renewed this long before they expire, or a quarter of their lifetime if that is shorter. */
+/** Credentials are renewed this long before they expire. The margin is at most a quarter of their lifetime. */
 const RENEW_MS = 5 * 60_000;
 /**
  * The interval between two renewal attempts. Also how long credentials are used if a service returns them already

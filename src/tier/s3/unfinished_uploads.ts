@@ -1,6 +1,6 @@
 /**
- * Lists and aborts incomplete multipart uploads, whose parts no other listing shows. This is housekeeping, which
- * services and permissions support in very different ways: a failure is logged and fails nothing else.
+ * Lists and aborts incomplete multipart uploads, whose parts appear in no other listing. Services and permissions
+ * differ widely in their support for this housekeeping, so a failure is only logged.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -9,7 +9,7 @@ import { StoreError } from "../store/object_store.ts";
 import type { S3Client } from "./s3_client.ts";
 import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
 
-/** Reads of stored records wait for the listing, so it gets one short try. */
+/** The listing gets one attempt with a short timeout, because reads of stored records wait for it. */
 const LISTING = { tries: 1, timeoutMs: 5_000 };
 /** How long the listing of uploads is paused after a failure. */
 const PAUSE_MS = 3_600_000;

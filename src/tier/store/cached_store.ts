@@ -6,7 +6,9 @@ import type { ObjectRange, ObjectStore } from "./object_store.ts";
 import type { ReadCache } from "./read_cache.ts";
 import { StoreLayer } from "./store_layer.ts";
 
-/** Larger ranges are read with several parallel requests, because a bucket sends each response at its own rate. */
+/**
+ * Larger ranges are read with several parallel requests, because a bucket limits the rate of each response separately.
+ */
 const ANSWER_BYTES = 2 * 1024 * 1024;
 
 export interface CachedStoreParts {
@@ -28,7 +30,7 @@ export class CachedStore extends StoreLayer {
     this.#parts = parts;
   }
 
-  /** Objects never change, so that a range is found by its name alone. */
+  /** Objects never change, so the name of a range is enough as the cache key. */
   override async get(key: string, range?: ObjectRange): Promise<Uint8Array> {
     if (key.endsWith(LOG) && range !== undefined) return await this.#batches(key, range);
     const { store, indexes } = this.#parts;
@@ -43,7 +45,7 @@ export class CachedStore extends StoreLayer {
 
   async #batches(key: string, range: ObjectRange): Promise<Uint8Array> {
     const { store, batches, buffers, onRead } = this.#parts;
-    // After a failure, a late write may still reach this buffer, so the buffer is then never reused.
+    // The buffer is never reused after a failure, because a late write may still reach it.
     const into = buffers.acquire(range.byteLength);
     const name = nameOf(key, range);
     const known = await batches?.get(name, into) ?? null;

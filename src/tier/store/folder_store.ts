@@ -82,7 +82,8 @@ export class FolderStore implements ObjectStore {
   }
 
   async #walk(prefix: string, found: StoredObject[], after: string): Promise<void> {
-    // A name may be a directory, whose keys continue after a slash.
+    // Compares the highest possible key below the name, because the name may be a directory whose keys continue after a
+    // slash.
     const isWanted = (name: string) => `${prefix}${name}/\uffff` > after;
     for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)), isWanted)) {
       const key = prefix + entry.name;

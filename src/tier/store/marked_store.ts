@@ -1,8 +1,9 @@
 /**
- * A store with the mark of this cluster: an empty object that is named after the cluster. A folder whose disk is not
- * mounted looks empty, and so does a different bucket after a change of the URL. Stored records would then count as
- * gone, and the disk would delete segments that were copied to the wrong place. So a node records where the mark was,
- * and rejects a store without it. A new node does the same if other nodes of its cluster have found the mark.
+ * A store that carries the mark of this cluster: an empty object named after the cluster. A folder whose disk is not
+ * mounted looks empty, and so does a different bucket after a change of the URL. Without the mark, stored records would
+ * then count as gone, and local segments would be deleted after being copied to the wrong place. So a node records
+ * where it found the mark, and rejects a store without it. A new node also rejects such a store if other nodes of its
+ * cluster have found the mark.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -19,9 +20,9 @@ import {
 import { StoreLayer } from "./store_layer.ts";
 import type { StoreNote } from "./store_note.ts";
 
-/** The folder of the marks. Other objects there have the name of a mark, a dot and a suffix. */
+/** The folder of the marks. The other objects in it are named after a mark, followed by a dot and a suffix. */
 export const CLUSTERS = "clusters/";
-/** Stands for clusters that leave no mark: Kafka clusters, whose plugin lets them share a bucket. */
+/** A placeholder for clusters that leave no mark. These are Kafka clusters, whose plugin lets them share a bucket. */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
 
 /** The ids of the clusters that use a store. Throws StoreError. */
@@ -94,7 +95,7 @@ export class MarkedStore extends StoreLayer {
   async #check(action: string): Promise<void> {
     if (this.#isFound && !this.#isFolder) return;
     try {
-      // Only one call at a time may write the mark, because it first checks whether others have stored something.
+      // Only one call at a time may write the mark, because each call first checks whether others have stored objects.
       if (this.#isFound) await this.#findMark();
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {

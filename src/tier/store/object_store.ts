@@ -29,7 +29,7 @@ export interface ObjectContent {
   readonly byteLength: number;
   /** Fills `target` from `position`. Rejects when the bytes are not there any more. */
   read(target: Uint8Array, position: number): Promise<void>;
-  /** The lengths of its parts, when each of them is read on its own later. */
+  /** The lengths of the content's parts, if the parts will later be read separately. */
   readonly parts?: readonly number[];
 }
 
@@ -55,8 +55,8 @@ export interface ObjectStore {
   /** Stores an object; resolves when it is durable. */
   put(key: string, content: ObjectContent): Promise<void>;
   /**
-   * Exactly the requested bytes of a range, or the whole object. For a range, a store may write the bytes to `into`,
-   * which is as long as the range, and then returns `into`.
+   * Returns exactly the bytes of `range`, or the whole object without a range. For a range, the store may write the
+   * bytes to `into` and return it. `into` must be as long as the range.
    */
   get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
   /** The objects whose keys begin with `prefix`, which ends with a slash. */
@@ -68,8 +68,9 @@ export interface ObjectStore {
   /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
   removeFolder(prefix: string): Promise<void>;
   /**
-   * Only in a store that encodes segments: makes a segment's batches readable without its manifest. `key` has no
-   * suffix. Resolves with the size of the batches; null when the segment's other objects suggest that it is plain.
+   * Makes a segment's batches readable without its manifest. Only a store that encodes segments has this method. `key`
+   * has no suffix. Resolves with the size of the batches, or with null if the segment's other objects suggest that it
+   * is not encoded.
    */
   openWithoutManifest?(key: string): Promise<number | null>;
 }

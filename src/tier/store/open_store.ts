@@ -25,7 +25,10 @@ export interface StoreSettings extends BucketSettings {
   readonly keyPairs: ReadonlyMap<string, KeyPairTexts>;
 }
 
-/** A node that writes passes its `logger`, for housekeeping failures; other callers do no housekeeping. */
+/**
+ * A node that writes passes its `logger` to report housekeeping failures. Other callers pass null and do no
+ * housekeeping.
+ */
 export async function openStore(
   settings: StoreSettings,
   platform: Platform,

@@ -9,7 +9,10 @@ import type { Disk, DiskFile } from "../../platform/disk.ts";
 
 /** The maximum fraction of the free space that the cache takes. */
 const PART_OF_SPACE = 1 / 4;
-/** The limit for unwritten entries. More are not cached, because they would fill the memory. */
+/**
+ * The maximum bytes of entries that wait to be written. Further entries are not cached, because they would fill the
+ * memory.
+ */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 const MAX_ENTRIES = 20_000;
 
@@ -52,11 +55,11 @@ export class ReadCache {
     const bytes = into ?? new Uint8Array(entry.byteLength);
     let got = 0;
     await this.#try(async () => void (got = await file.read(bytes, entry.position)));
-    // Something else may have been written there meanwhile.
+    // Checks the entry again, because it may have been overwritten during the read.
     return got === bytes.length && this.#entries.get(name) === entry ? bytes : null;
   }
 
-  /** Keeps `bytes` once they are written. They must not change until `onDone` is called. */
+  /** Caches `bytes` once they are written to the file. They must not change until `onDone` is called. */
   add(name: string, bytes: Uint8Array, onDone = () => {}): void {
     if (this.#isOff || this.#waitingBytes + bytes.length > MAX_WAITING_BYTES) return onDone();
     this.#waitingBytes += bytes.length;

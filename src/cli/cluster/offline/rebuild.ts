@@ -38,7 +38,8 @@ export async function rebuildCluster(
   try {
     checkEmpty(context, directory);
     const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
-    // Otherwise a node that is started with a mistyped URL would use an empty location as its remote storage.
+    // Records the store in the data directory. Otherwise a node that is started with a mistyped URL would use an empty
+    // location as its remote storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }
@@ -52,8 +53,8 @@ export async function rebuildCluster(
 }
 
 /**
- * New records of a partition would reuse the offsets of the records whose manifest cannot be read, and replace those
- * records.
+ * Checks for unreadable manifests at the end of a partition. New records would reuse the offsets of the records in such
+ * a manifest, and replace those records.
  */
 function checkEnds({ partitions }: StoredCluster): void {
   for (const { faults, inForce, deletedTo } of partitions) {

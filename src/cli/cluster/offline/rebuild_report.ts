@@ -38,7 +38,10 @@ export function describeFound(cluster: StoredCluster, positions: readonly Rebuil
     (schemas === null ? "" : "  the schema registry\n");
 }
 
-/** Records after the last closed segment were only on the lost disks, as was all data that was never copied. */
+/**
+ * Describes the lost data. Records after the last closed segment existed only on the lost disks, like all other data
+ * that was never copied.
+ */
 export function describeLost(cluster: StoredCluster, positions: readonly RebuiltPositions[]): string {
   const { unknownFolders, partitions } = cluster;
   const topics = topicsToTell(cluster);

@@ -116,7 +116,10 @@ async function showOrRecover(
   return ExitCode.DONE;
 }
 
-/** The lost controllers must be named, must be enough to stop the cluster, and must not respond. */
+/**
+ * Checks the lost controllers: the user must name them, there must be enough of them to stop the cluster, and none may
+ * respond.
+ */
 async function checkLost(
   { platform: { network } }: CliContext,
   remains: Remains,

@@ -10,7 +10,9 @@ import { inRange } from "../../../protocol/versions.ts";
 export interface Decoded {
   /** Kafka's name for this kind of record. */
   readonly type: string;
-  /** The version of the value, or of the whole record in the metadata log; undefined for a tombstone. */
+  /**
+   * The version of the value. In the metadata log, this is the version of the whole record. Undefined for a tombstone.
+   */
   readonly version?: number;
   readonly key?: unknown;
   /** Null for a tombstone. */
@@ -21,8 +23,8 @@ export interface Decoded {
 export type KeyAndValue = readonly [key: Message, value: Message];
 
 /**
- * Decodes a record of a coordinator: an int16 for its type among `kinds`, then the key; an int16 version, then the
- * value. Throws {@link DecodeError}.
+ * Decodes a coordinator's record. The key starts with an int16 type, which selects an entry of `kinds`. The value
+ * starts with an int16 version. Throws {@link DecodeError}.
  */
 export function decodeCoordinatorRecord(
   kinds: Readonly<Record<number, KeyAndValue>>,
@@ -36,7 +38,7 @@ export function decodeCoordinatorRecord(
   if (kind === undefined) throw new DecodeError(`unknown key type ${number}`);
   const [keyMessage, valueMessage] = kind;
   const type = keyMessage.name.replace(/Key$/, "");
-  // The prefix of a key is the record type; each key has one layout.
+  // A key's prefix is the record type, not a version, so each key has only one layout.
   const decodedKey = codecOf(keyMessage, keyMessage.versions.min).decode(reader);
   checkEnd(reader, keyMessage.name);
   if (value === null) return { type, key: decodedKey, value: null };

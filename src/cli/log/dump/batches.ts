@@ -18,7 +18,7 @@ export interface BatchDumpOptions {
   readonly batchesOnly: boolean;
   /** The first offset to dump. */
   readonly from: number;
-  /** Called for each problem, after everything before it was printed. */
+  /** Called for each problem, after all output that precedes the problem has been printed. */
   readonly onProblem: (position: number, what: string) => Promise<void>;
 }
 
@@ -49,7 +49,7 @@ export async function dumpBatches(
   for (const { position, what } of damages) await tell(position, what);
 }
 
-/** Dumps the current batch; returns the problem of its records, if any. */
+/** Dumps the current batch. Returns the problem found in its records, if any. */
 async function dumpBatch(
   reader: SegmentReader,
   output: TextOutput,
@@ -74,7 +74,10 @@ async function dumpBatch(
   return null;
 }
 
-/** A wrapper message of magic 0 or 1 only has its last offset. */
+/**
+ * The offset range of a batch. A wrapper message of magic 0 or 1 stores only its last offset, so its records must be
+ * read.
+ */
 function extentOf(batch: BatchView): Extent {
   if (!batch.isWrapper) return batch;
   try {

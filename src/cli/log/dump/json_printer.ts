@@ -1,4 +1,4 @@
-/** Prints a dump for programs: one JSON object a line. */
+/** Prints a machine-readable dump: one JSON object per line. */
 
 import { toBase64 } from "../../../core/bytes/base64.ts";
 import { compressionName } from "../../../records/compression/codec.ts";

@@ -14,7 +14,7 @@ export type Extent = Pick<BatchView, "baseOffset" | "recordsCount">;
 /** Formats the parts of files as text. Each call returns lines with their line breaks. */
 export interface DumpPrinter {
   file(file: KnownFile, sizeBytes: number): string;
-  /** `extent` is the offset range from the records, when the header does not contain it. */
+  /** `extent` is the batch's offset range. It comes from the records if the header does not contain it. */
   batch(batch: BatchView, position: number, extent: Extent): string;
   /** `decoded` is the decoded record, or the reason why it cannot be decoded; null for ordinary topics. */
   record(record: KafkaRecord, decoded: Decoded | string | null): string;

@@ -1,4 +1,4 @@
-/** Bytes, times and structures as people read them. */
+/** Formats bytes, times and structures for people. */
 
 import { textOf } from "../../../core/bytes/bytes.ts";
 import { toHex } from "../../../core/bytes/hex.ts";
@@ -8,7 +8,7 @@ import { visible } from "../../../core/text/visible.ts";
 /** How many bytes of binary data are shown. */
 const SHOWN_BYTES = 32;
 
-/** Bytes in one line: quoted text, or else the length and the first bytes in hexadecimal. */
+/** Formats bytes on one line. Text is quoted; other data is shown as its length and its first bytes in hexadecimal. */
 export function shownBytes(bytes: Uint8Array | null): string {
   if (bytes === null) return "null";
   const text = textOf(bytes);
@@ -38,7 +38,7 @@ export function shownValue(value: unknown): string {
 export function fitted(text: string, width: number): string {
   const line = visible(text);
   if (line.length <= width) return line;
-  // Half of a surrogate pair would be shown as something else.
+  // Does not cut inside a surrogate pair, because half of a pair would be displayed incorrectly.
   const end = /[\ud800-\udbff]/.test(line[width - 2] ?? "") ? width - 2 : width - 1;
   return `${line.slice(0, end)}…`;
 }

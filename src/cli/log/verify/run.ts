@@ -50,7 +50,10 @@ async function verifyOne(options: VerifyCommandOptions, context: CliContext): Pr
   });
 }
 
-/** Whether a broker is using the directory. A broker of Kafka locks it in another way and is not detected. */
+/**
+ * Whether a broker is using the directory. A Kafka broker is not detected, because it locks the directory in another
+ * way.
+ */
 function isInUse(disk: Disk, { dataDirectory }: VerifyPlan): boolean {
   if (!disk.exists(`${dataDirectory}/.lock`)) return false;
   try {

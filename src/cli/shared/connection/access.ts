@@ -82,7 +82,7 @@ export function clientSettings(options: AccessOptions, context: CliContext): Map
   return new Map(all.filter(([name]) => options.isOwnConfig?.(name) !== true));
 }
 
-/** Whether a file contains more than the certificate for its key, as the files of `sluice certificate` do. */
+/** Whether a file contains more certificates than the one for its key. The files of `sluice certificate` do. */
 function holdsAuthority(path: string, { platform: { disk } }: CliContext): boolean {
   return disk.exists(path) && pemContent(readTextFile(disk, path)).certificates.length > 1;
 }

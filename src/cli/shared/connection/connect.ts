@@ -71,7 +71,7 @@ function bootstrapOf(
   }
 }
 
-/** Without such options, the module that parses them is not loaded. */
+/** The module that parses these options is loaded only if one of them is set. */
 async function accessFor(options: ConnectionOptions, context: CliContext): Promise<Access> {
   const { clientConfig, set, ca, cert, user } = options;
   if (set.length === 0 && [clientConfig, ca, cert, user].every((one) => one === undefined)) {
@@ -89,7 +89,7 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
     if (options.clientConfig && options.clientConfig !== inUse.clientConfig) {
       throw new UsageError("--context and --config cannot be used together; use --set for single configs");
     }
-    // The brokers that the context remembers may differ from those of --bootstrap.
+    // With --bootstrap, the brokers that the context remembers are not used, because they may be different brokers.
     return {
       options: { ...options, clientConfig: inUse.clientConfig },
       inUse: options.bootstrap ? null : inUse,
@@ -167,7 +167,10 @@ export async function withCluster<T>(
   }
 }
 
-/** The error of a command that could not connect to one of the cluster's brokers; null for other errors. */
+/**
+ * Converts an error that means that the command could not connect to one of the cluster's brokers. Returns null for
+ * other errors.
+ */
 function unreachedBroker(error: unknown, { brokers }: Cluster): UnreachableError | null {
   if (!(error instanceof NetworkError)) return null;
   for (const [id, address] of brokers) {
@@ -207,7 +210,9 @@ function contextHint(name: string): string[] {
   ];
 }
 
-/** Kafka's tools read plain numbers as seconds, whereas ours read them as milliseconds. */
+/**
+ * A hint for very short timeouts. Kafka's tools read plain numbers as seconds, but Sluice reads them as milliseconds.
+ */
 function shortTimeoutHint(timeoutMs: number): string[] {
   if (timeoutMs >= SHORT_TIMEOUT_MS) return [];
   const seconds = `${Math.max(1, timeoutMs)}s`;
@@ -215,7 +220,8 @@ function shortTimeoutHint(timeoutMs: number): string[] {
 }
 
 /**
- * The cluster responded, but the broker that it advertised did not: a common trap with containers and port forwarding.
+ * Explains the case where the cluster responded but an advertised broker address did not. This is common with
+ * containers and port forwarding.
  */
 function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
   return [
@@ -231,7 +237,7 @@ export function personLogger(context: CliContext): Logger {
     const text = [message, fields["reason"]].filter((part) => part !== undefined).join(": ");
     if (text === last) return;
     last = text;
-    // The line may contain progress output.
+    // Clears the line first, because it may contain progress output.
     steer(context.process.stderr, WIPE_LINE).then(() => sayLine(context, text)).catch(() => {});
   };
   const logger: Logger = { debug() {}, info() {}, warn: tell, error: tell, with: () => logger };

@@ -1,6 +1,6 @@
 /**
- * The clusters that a user has named. Each has a file of Kafka's client configs that only its owner can read; one more
- * file names the cluster in use.
+ * Contexts: the clusters that a user has named. Each has a file of Kafka client configs that only its owner can read. A
+ * separate file names the current context.
  */
 
 import { decodeUtf8 } from "../../../core/bytes/bytes.ts";
@@ -47,7 +47,9 @@ export function mustExist(name: string, context: CliContext): void {
   );
 }
 
-/** The context in use: the one in SLUICE_CONTEXT, or the one that was chosen last; null for none. */
+/**
+ * The current context: the value of SLUICE_CONTEXT, or else the context that was chosen last. Null if there is none.
+ */
 export function currentContext(context: CliContext): string | null {
   const named = context.process.env("SLUICE_CONTEXT");
   if (named) return named;

@@ -12,7 +12,7 @@ import { contextFile } from "./context_files.ts";
 /** The most addresses to remember. */
 const MAX_BROKERS = 20;
 
-/** One line: the cluster's id, and its brokers as --bootstrap takes them. */
+/** The file has one line: the cluster id, and the brokers in the format of --bootstrap. */
 function fileOf(name: string, context: CliContext): string {
   return contextFile(name, context).replace(/\.properties$/, ".brokers");
 }
@@ -41,7 +41,7 @@ export function rememberBrokers(name: string, { clusterId, brokers }: Cluster, c
   try {
     context.process.writeOwnFile(fileOf(name, context), `${clusterId} ${places.join()}\n`);
   } catch {
-    // A read-only home directory must not fail the command.
+    // The error is ignored, because a read-only home directory must not fail the command.
   }
 }
 

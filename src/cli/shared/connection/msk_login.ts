@@ -48,7 +48,10 @@ export function mskLogin(config: ClientConfig, { platform, process }: CliContext
   }, platform);
 }
 
-/** The profile that the JAAS line names. Other options would choose another identity, so they are not ignored. */
+/**
+ * The profile that the JAAS line names. Other JAAS options are not silently ignored, because they would select another
+ * identity.
+ */
 function profileOf(config: ClientConfig): string | undefined {
   const jaas = config.get("sasl.jaas.config");
   const options = jaas === null ? new Map<string, string>() : parseJaas(jaas, "sasl.jaas.config").options;

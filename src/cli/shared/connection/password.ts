@@ -11,7 +11,7 @@ import { CommandError } from "../../exit.ts";
 
 /** The possible sources of a password. */
 export interface PasswordPlace {
-  /** Its first line is the password; "-" is standard input. */
+  /** A file whose first line is the password; "-" means standard input. */
   readonly file: string | undefined;
   readonly flag: string;
   readonly variable: string;
@@ -24,7 +24,7 @@ export function hasPassword({ file, variable }: PasswordPlace, { process }: CliC
   return file !== undefined || Boolean(process.env(variable));
 }
 
-/** Throws {@link UsageError} when there is no password and no terminal to ask. */
+/** Throws {@link UsageError} if there is no password and no terminal on which to prompt for it. */
 export async function readPassword(place: PasswordPlace, context: CliContext): Promise<string> {
   const { process } = context;
   const password = place.file !== undefined
@@ -44,7 +44,7 @@ async function fromFile(file: string, { platform, process }: CliContext): Promis
   }
 }
 
-/** Reads a line and nothing after it: another password or records may follow. */
+/** Reads exactly one line and no further bytes, because another password or records may follow. */
 export async function readLine(stdin: InputStream): Promise<Uint8Array> {
   const byte = new Uint8Array(1);
   const line: number[] = [];

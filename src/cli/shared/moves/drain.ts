@@ -49,8 +49,8 @@ async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): 
 }
 
 /**
- * Each round moves the replicas that arrived during the previous round. If replicas keep arriving, something else is
- * moving them.
+ * Each round moves away the replicas that arrived during the previous round. If replicas still arrive after this many
+ * rounds, something else is moving them.
  */
 const MAX_ROUNDS = 10;
 

@@ -28,7 +28,10 @@ import { waitForEnd } from "./waiting.ts";
 
 export type MoveOptions = ValuesOf<typeof moveFlags>;
 
-/** Starts moves; waits for their end with a throttle or on request. Resolves with the exit code. */
+/**
+ * Starts the moves. Waits for them to finish if a throttle is set or the user asks to wait. Resolves with the exit
+ * code.
+ */
 export async function movePartitions(
   cluster: Cluster,
   moves: readonly Move[],

@@ -1,4 +1,4 @@
-/** Replica moves as users write them, and as commands show them before they are executed. */
+/** Parses replica moves from user input, and displays them before they are executed. */
 
 import { addedReplicas, type PartitionMove } from "../../../placement/balance_plan.ts";
 import type { ReplicasWanted } from "../../../client/admin/moves/reassignments.ts";
@@ -84,7 +84,10 @@ export function parsePlan(text: string, name: string): PlannedReplicas[] {
   });
 }
 
-/** The moves that lead to the wanted assignment, without partitions that already have it. */
+/**
+ * Computes the moves that lead to the wanted assignment. Partitions that already have their wanted replicas are
+ * omitted.
+ */
 export function movesTo(
   wanted: readonly (ReplicasWanted & { readonly replicas: readonly number[] })[],
   topics: readonly TopicMetadata[],

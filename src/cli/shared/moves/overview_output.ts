@@ -1,4 +1,4 @@
-/** Prints the state of a cluster: in sections on a terminal; in pipes as lines that begin with their subject. */
+/** Prints the state of a cluster. A terminal gets sections. A pipe gets lines that each begin with their subject. */
 
 import type {
   BrokerOverview,

@@ -18,7 +18,7 @@ import { CommandError } from "../../exit.ts";
 import { counted } from "../terminal/output.ts";
 import { drain, drainFlags } from "./drain.ts";
 
-/** Moves everything away from a node and makes the cluster forget it. Resolves with the exit code. */
+/** Moves everything away from a node and unregisters it from the cluster. Resolves with the exit code. */
 export async function takeOut(
   cluster: Cluster,
   options: ValuesOf<typeof drainFlags> & { readonly yes: boolean },
@@ -45,7 +45,7 @@ export async function takeOut(
     if (code !== ExitCode.DONE) return code;
   }
   if (isVoter) await removeFromQuorum(cluster, node);
-  // Another node may reuse the id later.
+  // Removes the cordon, because another node may reuse the id later.
   if (broker?.isFenced === false) await cordonBroker(cluster, node, false);
   const removed = await removeNode(cluster, node);
   if (removed.errorCode === ErrorCode.INVALID_REPLICA_ASSIGNMENT) {
@@ -54,8 +54,8 @@ export async function takeOut(
       "Run the command again.",
     ]);
   }
-  // Kafka unregisters only brokers. Also, an earlier request may have removed the node, and its response may have been
-  // lost.
+  // BROKER_ID_NOT_REGISTERED is not a failure. Kafka unregisters only brokers, or an earlier request may have removed
+  // the node and lost its response.
   const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!isGone) mustSucceed(`remove node ${node}`, removed);
   const hint = `It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`;

@@ -5,12 +5,12 @@ import type { Process } from "../../../platform/process.ts";
 
 /** The interval of checks whether the node is idle. */
 const INTERVAL_MS = 2_000;
-/** A node that uses less than this share of a processor is idle: its housekeeping takes about 0.4 %. */
+/** A node counts as idle if it uses less than this fraction of a processor. Housekeeping alone takes about 0.4 %. */
 const IDLE_SHARE = 0.01;
 
 /**
- * Releases the memory of the program's code from time to time while the process is idle. The pages that are still
- * needed are mapped again, which costs about half a millisecond each time. Call the result to stop.
+ * While the process is idle, periodically releases the memory pages of the program's code. Pages that are still needed
+ * are mapped again, which costs about half a millisecond each time. Call the returned function to stop.
  */
 export function releaseCodeWhileIdle(
   process: Pick<Process, "cpu" | "codeRelease">,

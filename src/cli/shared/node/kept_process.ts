@@ -1,6 +1,6 @@
 /**
- * A process that another process of this program has started. It ignores Ctrl-C and a closed terminal, stops when its
- * keeper ends, and does not take configs from the environment variables of its keeper.
+ * A child process of another Sluice process, its keeper. It ignores Ctrl-C and a closed terminal, and stops when the
+ * keeper ends. It takes no configs from the keeper's environment variables.
  */
 
 import type { Process, Signal } from "../../../platform/process.ts";

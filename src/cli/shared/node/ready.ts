@@ -18,7 +18,10 @@ export interface Ready {
   readonly dataDir: string;
   /** From the start of the program to being ready, in milliseconds. */
   readonly startupMs: number;
-  /** The ids of all brokers that one command runs on this machine, this one first; only where there are several. */
+  /**
+   * The ids of all brokers that one command runs on this machine, starting with this broker. Set only if there are
+   * several.
+   */
   readonly nodes?: readonly number[];
 }
 

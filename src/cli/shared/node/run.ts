@@ -25,7 +25,7 @@ export interface Run {
   readonly stopped: Promise<string>;
   /** Stops the node as a signal does. */
   stop(signal: string): void;
-  /** Functions to call before the process exits at once, the last one first. */
+  /** Functions to call before an immediate exit, in reverse order. */
   readonly lastSteps: (() => void)[];
   /** Null unless another process supervises this process, together with others on the same machine. */
   readonly kept: KeptBroker | null;
@@ -111,8 +111,8 @@ function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
 }
 
 /**
- * Signals within this time count as one request: `timeout` and npx forward a signal that the process group also
- * receives.
+ * Signals within this time count as one. A signal can arrive twice, because `timeout` and npx forward a signal that the
+ * process group also receives.
  */
 const SAME_SIGNAL_MS = 250;
 

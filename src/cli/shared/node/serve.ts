@@ -27,7 +27,8 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
     const { applyAtStart } = await import("../../../node/apply_file.ts");
     await applyAtStart(run.clusterFile, node, { config, logger });
   };
-  // Brokers of one machine apply the file only when all of them serve, so that its topics are spread over them.
+  // With several brokers on one machine, the cluster file is applied only once all of them serve. So its topics are
+  // spread over all brokers.
   if (kept === null) {
     await Promise.race([apply(), failed.promise, stoppedAtStart(run.stopped, context)]).catch(
       async (error) => {
@@ -93,7 +94,7 @@ async function startNode(
   }
 }
 
-/** Rejects when a node that must stop has not finished its start after a timeout. */
+/** Rejects if the node is told to stop during startup, and the startup does not finish within a timeout. */
 async function stoppedAtStart(stopped: Promise<string>, { platform }: CliContext): Promise<never> {
   const signal = await stopped;
   await platform.timers.sleep(START_GRACE_MS);

@@ -70,7 +70,7 @@ function tlsSettings({ config, listen, http }: NodeOptions, file: string): [stri
     ["ssl.keystore.location", file],
     ["ssl.truststore.location", file],
     ["ssl.client.auth", "required"],
-    // On this machine alone browsers need no certificate of their own.
+    // Enables TLS for HTTP unless it listens only on this machine, where browsers need no certificate.
     ["http.tls", String(http !== undefined && !/^(127\.|localhost:|\[::1\]|off$)/i.test(http))],
     ["listener.security.protocol.map", "CONTROLLER:SSL,SSL:SSL,SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT"],
   ];

@@ -16,8 +16,8 @@ import { LIMITS_VARIABLE } from "./kept_program.ts";
 import { type Access, ProgramAccess } from "./program_access.ts";
 
 /**
- * How long the output of an exited process may stay open, in milliseconds: one of its child processes may still hold
- * it.
+ * How long the output of an exited process may stay open, in milliseconds. One of its child processes may still hold
+ * the output open.
  */
 const OUTPUT_GRACE_MS = 1_000;
 /** The longest delay of a timer, in milliseconds. */

@@ -1,5 +1,5 @@
 /**
- * A deployed program's view of the broker that supervises its process: the program has limits, and reports its
+ * A deployed program's side of its link to the supervising broker. The program receives limits, and reports its
  * activity.
  */
 
@@ -10,7 +10,7 @@ import type { Process } from "../../../platform/process.ts";
 import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
 import { KeptProcess } from "../node/kept_process.ts";
 
-/** An older broker, whose executable was replaced while it runs, gives no routes. */
+/** `routes` is missing if the broker is an older release whose executable was replaced while it was running. */
 type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
 
 /** The environment variable with the {@link WatchLimits} of a program, and its routes to the brokers of its machine. */

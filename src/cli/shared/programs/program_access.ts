@@ -1,6 +1,6 @@
 /**
- * How deployed programs connect to the cluster: with the permissions of the user who deployed them. Where
- * clients log in, the broker gets a delegation token of that user for them (KIP-48, KIP-373).
+ * Deployed programs connect to the cluster with the permissions of the user who deployed them. If clients must log in,
+ * the broker gets a delegation token of that user for the programs (KIP-48, KIP-373).
  */
 
 import { callController } from "../../../client/admin/call.ts";

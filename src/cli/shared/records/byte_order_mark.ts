@@ -7,8 +7,8 @@ import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
 import type { ByteSource } from "./lines.ts";
 
 /**
- * The text in UTF-8 without a mark; text without a mark is not changed. JSON has no zero bytes, so UTF-16 JSON is
- * recognised even without a mark.
+ * Returns the text as UTF-8 without a byte order mark. Text that has no mark is unchanged, except for UTF-16 JSON. That
+ * is recognised by its zero bytes, which JSON otherwise never has.
  */
 export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {
   let current: ByteSource | null = null;
@@ -28,7 +28,7 @@ export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSo
       }
       if (first !== 0xef || second !== 0xbb || third !== 0xbf) return count;
       target.copyWithin(0, 3, count);
-      // A read of zero bytes would signal the end of the input.
+      // Reads again if the data was only the mark, because returning zero bytes would signal the end of the input.
       return count > 3 ? count - 3 : await source.read(target);
     },
   };

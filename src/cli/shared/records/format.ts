@@ -29,7 +29,7 @@ export interface FormatOptions {
   readonly jsonValues?: boolean;
 }
 
-/** The printer that a format describes. Throws {@link UsageError} when it is wrong. */
+/** Creates the printer for a format. Throws {@link UsageError} for an invalid format. */
 export function recordPrinter({ format, nullMarker, jsonValues = false }: FormatOptions): RecordPrinter {
   if (format === "json") return jsonPrinter(jsonValues ? embeddedJson : jsonBytes);
   if (jsonValues) throw new UsageError("--json-values requires --format json");
@@ -41,7 +41,7 @@ export function recordPrinter({ format, nullMarker, jsonValues = false }: Format
   };
 }
 
-/** A printer for each placeholder and each text between them. */
+/** Splits a template into printers: one for each placeholder, and one for each literal text between placeholders. */
 function templateParts(template: string, nullMarker: Uint8Array): RecordPrinter[] {
   const printers = placeholders(nullMarker);
   const parts: RecordPrinter[] = [];
@@ -136,8 +136,8 @@ function jsonPrinter(show: ShowBytes): RecordPrinter {
 }
 
 /**
- * JSON strings and null stay text: if they were embedded, `produce` would read them as different bytes, or as a
- * tombstone.
+ * JSON strings and null are not embedded, but stay text. Otherwise `produce` would read them back as different bytes,
+ * or as a tombstone.
  */
 function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const fields = jsonBytes(name, bytes);

@@ -1,10 +1,15 @@
-/** The values of `--format` and `-o`. `-o` means a format here, and the start position in kcat and rpk. */
+/**
+ * The values of `--format` and `-o`. In Sluice `-o` means a format, but in kcat and rpk it means the start position.
+ */
 
 import { UsageError } from "../../../core/errors.ts";
 import { valueOf } from "../values/options.ts";
 import { parsePosition, positionOf, type RelativePosition } from "../values/position.ts";
 
-/** Formats of other commands and tools. Any other word is printed for each record, as a template without fields. */
+/**
+ * Format names of other commands and tools. Any word that is not listed counts as a template without fields, and is
+ * printed for each record.
+ */
 const OTHER_FORMATS = /^(avro|csv|protobuf|table|tsv|xml|ya?ml)$/i;
 
 function parseFormat(text: string): string {
@@ -14,7 +19,7 @@ function parseFormat(text: string): string {
 
 export const template = valueOf("TEMPLATE", parseFormat);
 
-/** The one option that a use of `-o` is short for, with its value. */
+/** The option that one `-o` abbreviates, with its value. */
 export interface Short {
   readonly from?: RelativePosition;
   readonly until?: RelativePosition;
@@ -25,7 +30,7 @@ function parseShort(text: string): Short {
   if (text.startsWith("e@")) return { until: parsePosition(text.slice(1)) };
   const from = positionOf(text);
   if (from !== null) return { from };
-  // A mistyped position would be printed for each record.
+  // Other plain words are not accepted as a format. A mistyped position would otherwise be printed for each record.
   if (!/^[a-z]{2,}$/i.test(text) || text === "json" || text === "raw") return { format: text };
   throw new UsageError(
     `invalid format or position "${text}"; expected json, raw, a template such as %k=%v, start, end, an ` +

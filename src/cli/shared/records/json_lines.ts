@@ -19,7 +19,7 @@ const SAMPLE_BYTES = 4_096;
 /** An array, or an object that continues in the next line. */
 const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n]+[ \t]*")/;
 
-/** Lines are preferred, because an invalid line does not affect the next one. */
+/** Prefers splitting by lines, because an invalid line does not affect the next line. */
 export function jsonLines(input: ByteSource, maxBytes: number): Lines {
   const source = withoutMark(input, { isJson: true });
   let lines: Lines | null = null;
@@ -42,7 +42,10 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
   };
 }
 
-/** The source whose first read has returned `first`. The buffers of readers are larger than a sample. */
+/**
+ * Returns a source that yields `first` and then `rest`. `first` fits into one read, because the buffers of readers are
+ * larger than a sample.
+ */
 function startingWith(first: Uint8Array, rest: ByteSource): ByteSource {
   let isRead = false;
   return {

@@ -35,7 +35,7 @@ export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
 
 export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
-/** Fields of a printed record beyond its data. Some are only used with a schema. */
+/** Fields of a printed record that are not part of its data. Some are used only with a schema. */
 const ignored: ReadonlySet<string> = new Set(
   ["topic", "offset", "decodedKey", "decodedValue", "keySchema", "valueSchema", "keyProblem", "valueProblem"],
 );
@@ -49,7 +49,7 @@ export function jsonRecord(
   text: string,
   schemas = NO_SCHEMAS,
 ): Draft & { readonly headers: Headers } {
-  // Pretty-printed JSON, or a list of records over many lines.
+  // Detects the start of pretty-printed JSON, or of a list of records that spans many lines.
   if (/^\s*[[{]\s*$/.test(text)) {
     throw new UsageError(
       `invalid JSON: "${text.trim()}" is incomplete; expected one JSON object per line, as jq -c writes it`,
@@ -134,7 +134,9 @@ function timestampOf(value: unknown): Long | undefined {
   );
 }
 
-/** Either an object, or a list of objects with key and value, in which a key may occur twice. */
+/**
+ * Parses headers. They are either an object, or a list of objects with key and value. Only the list can repeat a key.
+ */
 function headersOf(value: unknown): Headers {
   if (value === undefined || value === null) return [];
   if (Array.isArray(value)) return value.map(headerOf);

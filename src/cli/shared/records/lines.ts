@@ -20,7 +20,7 @@ export type Line = Uint8Array | typeof TOO_LONG | UsageError;
 
 /** The input as texts of records. {@link LineReader} documents the methods. */
 export interface Lines {
-  /** The word for one text in errors, such as "line" or "row". */
+  /** The name of one input item in error messages, such as "line" or "row". */
   readonly unit: string;
   next(): Line | undefined;
   fill(): Promise<boolean>;
@@ -56,7 +56,7 @@ export class LineReader implements Lines {
   readonly #source: ByteSource;
   readonly maxLineBytes: number;
   #buffer = new Uint8Array(INITIAL_BYTES);
-  /** The part of the buffer that holds input, so that a search does not find older bytes. */
+  /** The filled part of the buffer. Searches use this view, so that they do not find stale bytes. */
   #filled = this.#buffer.subarray(0, 0);
   #from = 0;
   #to = 0;
@@ -71,8 +71,8 @@ export class LineReader implements Lines {
   }
 
   /**
-   * The next line that is in memory, without its break (\n or \r\n): a view that {@link fill} overwrites. Undefined
-   * when more must be read first; {@link TOO_LONG} for a line that was skipped.
+   * Returns the next buffered line without its line break (\n or \r\n). The result is a view that {@link fill}
+   * overwrites. Returns undefined if more input must be read first, and {@link TOO_LONG} for a skipped line.
    */
   next(): Uint8Array | typeof TOO_LONG | undefined {
     const buffer = this.#buffer;
@@ -90,7 +90,7 @@ export class LineReader implements Lines {
     return buffer.subarray(from, at > from && buffer[at - 1] === RETURN ? at - 1 : at);
   }
 
-  /** The end of the input, when it does not end with a line break. */
+  /** Returns the last line of an input that does not end with a line break. */
   #last(): Uint8Array | typeof TOO_LONG | undefined {
     const line = this.#buffer.subarray(this.#from, this.#to);
     this.#from = this.#to;

@@ -1,4 +1,4 @@
-/** The fence of a command. Its limits use the same environment variables as those of a broker. */
+/** The fence that limits a command's schema jobs. Its limits come from the same environment variables as a broker's. */
 
 import { schemaRegistryConfigs } from "../../../config/table/schema_registry.ts";
 import { parseHumanValue } from "../../../config/sources/human_values.ts";
@@ -6,7 +6,7 @@ import { UsageError } from "../../../core/errors.ts";
 import { Fence } from "../../../registry/fence/fence.ts";
 import type { CliContext } from "../../context.ts";
 
-/** Its helper starts with the first job; the caller must close it. */
+/** The helper process starts with the first job. The caller must close the fence. */
 export function openFence({ platform, process }: CliContext): Fence {
   const limit = (name: "schema.job.max.ms" | "schema.job.max.memory.bytes") => {
     const variable = `SLUICE_${name.replaceAll(".", "_").toUpperCase()}`;

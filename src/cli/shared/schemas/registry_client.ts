@@ -11,7 +11,7 @@ import { ExitCode } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 
 const ANSWER_MS = 30_000;
-/** The largest response that is accepted: all schemas of a registry may be in one. */
+/** The maximum response size. One response may contain all schemas of a registry. */
 const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
 const JSON_TYPE = "application/vnd.schemaregistry.v1+json";
 
@@ -95,7 +95,7 @@ export class RegistryClient {
   }
 }
 
-/** Undefined when it is not JSON. */
+/** Parses JSON. Returns undefined for invalid JSON. */
 function jsonOf(text: string): unknown {
   try {
     return parseExact(text);

@@ -53,7 +53,7 @@ export async function schemasOf(
   prefix: string,
   { newestOnly }: { readonly newestOnly: boolean },
 ): Promise<SchemaEntry[]> {
-  // Without a prefix a registry would only return those of the default context.
+  // Always sends a prefix. Without it, a registry would return only the schemas of the default context.
   const query = new URLSearchParams({ subjectPrefix: prefix || ":*:", latestOnly: String(newestOnly) });
   const found = await registry.ask("GET", `/schemas?${query}`) as SchemaEntry[];
   return found.sort((a, b) =>
@@ -84,7 +84,7 @@ export async function bodyOf(
     file,
     file === "-" ? await readAll(file, context, MAX_BYTES) : fileOf(file, context),
   );
-  // Only a line feed ends a comment, and some files have no line feeds.
+  // Normalizes line endings, because only a line feed ends a comment, and some files use only carriage returns.
   const schema = saved.replace(/\r\n?/g, "\n");
   if (schema.trim() === "") {
     throw new UsageError(`there is no schema in ${file === "-" ? "the input" : file}`);

@@ -29,7 +29,7 @@ export async function openSchemas(
   const schemas = new ParsedSchemas(fence, context.platform.clock);
   const overHttp = lazily(async () => registrySchemas(await openRegistry(options, context), schemas));
   if (await hasNamedRegistry(options, context)) return await overHttp();
-  // The connections of a consumer are busy with long polls.
+  // Uses separate connections, because those of a consumer are busy with long polls.
   const own = new Cluster(cluster.options);
   try {
     return await clusterSchemas(own, fence) ??
@@ -40,7 +40,10 @@ export async function openSchemas(
   }
 }
 
-/** Reads all of `_schemas`. A user who may not do that, or who registers a schema, needs the cluster's registry. */
+/**
+ * Reads all of `_schemas`. The cluster's registry is needed instead if the user may not read that topic, or registers a
+ * schema.
+ */
 function topicSchemas(
   cluster: Cluster,
   { schemas, overHttp, platform }: {
@@ -101,7 +104,7 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const query = `subject=${encodeURIComponent(usual)}`;
       const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
       if (entry === null) return null;
-      // Unrelated bytes do not form a GUID by accident.
+      // A GUID needs no further check, because unrelated bytes do not match one by accident.
       if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);

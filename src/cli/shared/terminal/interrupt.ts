@@ -1,6 +1,6 @@
 /**
- * Handles Ctrl-C: the first asks a command to stop, the second ends it at once. A closed terminal only asks the command
- * to stop.
+ * Handles Ctrl-C: the first press asks a command to stop, and the second ends it at once. A closed terminal only asks
+ * the command to stop.
  */
 
 import { type CliContext, ExitCode } from "../../context.ts";

@@ -32,7 +32,9 @@ export interface Table {
   readonly rows: readonly (readonly Cell[])[];
 }
 
-/** The columns of a table by header, each with its value for an item; columns that are false are omitted. */
+/**
+ * The columns of a table. Each header maps to a function that returns an item's cell, or to false to omit the column.
+ */
 type Columns<T> = Readonly<Record<string, ((item: T) => Cell) | false>>;
 
 /** A table with a row for each item. */
@@ -66,7 +68,7 @@ function tabbed({ heads, rows }: Table, { hasHeads }: CliContext): string {
   return lines.map((row) => row.map(plainCell).join("\t") + "\n").join("");
 }
 
-/** Cells never contain line breaks, whatever names they show. */
+/** Escapes control characters, so that a cell never contains a line break. */
 function plainCell(cell: Cell): string {
   return visible(typeof cell === "object" ? cell.text : String(cell));
 }

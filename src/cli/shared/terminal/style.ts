@@ -7,7 +7,7 @@ import type { OutputStream, Process } from "../../../platform/process.ts";
 /** Each style highlights one line of text, which contains no other terminal control sequences. */
 export type Style = Readonly<Record<"bold" | "dim" | "red" | "green" | "yellow", (text: string) => string>>;
 
-/** How to write to one of the process's streams. */
+/** Chooses the text styles for one of the process's output streams. */
 export function styleFor(stream: OutputStream, process: Pick<Process, "env">): Style {
   const isRefused = (process.env("NO_COLOR") ?? "") !== "" || process.env("TERM") === "dumb";
   const { bold, dim, red, green, yellow } = pc.createColors(stream.isTerminal && !isRefused);

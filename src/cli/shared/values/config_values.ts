@@ -6,8 +6,8 @@ import { CommandError } from "../../exit.ts";
 import { parsePair } from "./options.ts";
 
 /**
- * Checks the name of a config. Unknown names are left to the broker, which may be newer; a name that looks like a
- * typing error throws {@link CommandError}, like a refusal by the broker.
+ * Checks the name of a config. Unknown names are passed to the broker, which may be newer. But a name that looks like a
+ * typo throws {@link CommandError}, as a rejection by the broker would.
  */
 export function configName(name: string, table: Table): string {
   const near = misspelling(name, table);

@@ -10,7 +10,7 @@ const escapes: Readonly<Record<string, string>> = {
   "\\": "\\",
 };
 
-/** `text` with \n, \r, \t, \0, \\ and \xHH in it replaced. Throws {@link UsageError} for others. */
+/** Replaces the escapes \n, \r, \t, \0, \\ and \xHH in `text`. Throws {@link UsageError} for other escapes. */
 export function parseEscapes(text: string): string {
   return text.replaceAll(/\\(x[0-9a-fA-F]{2}|[^]|$)/g, (whole, name: string) => {
     if (/^x../.test(name)) return String.fromCharCode(parseInt(name.slice(1), 16));

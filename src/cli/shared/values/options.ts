@@ -59,7 +59,7 @@ export function someArguments<T>(parser: ValueParser<"sync", T>, tooFew: Message
   return multiple(argument(parser), { min: 1, errors: { tooFew } });
 }
 
-/** An option without a value: whether it is given. */
+/** A boolean flag: true if it is given. */
 export function toggle(names: OptionName | readonly [OptionName, OptionName], description: Message) {
   const [name, ...others] = [names].flat();
   return withDefault(flag(name!, ...others, { description }), false);

@@ -7,8 +7,9 @@ import { messageOf, UsageError } from "../../../core/errors.ts";
 import { CommandError } from "../../exit.ts";
 
 /**
- * The topics, with each pattern replaced by its matches. A pattern is a regular expression that begins with `^`, or a
- * name with `*` or `?`. Throws {@link CommandError} when there are no topics, unless they may be created later.
+ * Replaces each pattern with the topics that match it. A pattern is a regular expression that begins with `^`, or a
+ * name with `*` or `?`. Throws {@link CommandError} if no topic is found, unless `mayCome` says that topics may be
+ * created later.
  */
 export async function matchingTopics(
   cluster: Cluster,
@@ -38,7 +39,7 @@ export function matcherOf(text: string): (name: string) => boolean {
   }
 }
 
-/** All partitions of the topics, or only those with the numbers `only` when there are any. */
+/** Returns all partitions of the topics. If `only` is not empty, returns just the partitions with these numbers. */
 export async function chosenPartitions(
   cluster: Cluster,
   topics: readonly string[],

@@ -2,7 +2,7 @@
 
 import { visible } from "../../../core/text/visible.ts";
 
-/** `text` as one word of bash and zsh, in quotes only where it needs them. */
+/** Quotes `text` as one word for bash and zsh. Adds quotes only if they are needed. */
 export function shellWord(text: string): string {
   if (/^[\w@%+:,./][\w@%+=:,./-]*$/.test(text)) return text;
   const escaped = text.replaceAll(/[\\']/g, "\\$&");

@@ -80,7 +80,7 @@ export async function withDeployments<T>(
   });
 }
 
-/** A broker joins each flag and its value with "=", and passes a flag that has no value by itself. */
+/** A broker passes each flag as flag=value, or as the flag alone if it has no value. */
 function flagsOf(options: DeployOptions, settings: readonly (readonly [string, string])[]): ProgramFlags {
   const ms = (time: number | undefined) => time === undefined ? undefined : `${time}ms`;
   const flags = Object.entries({

@@ -36,7 +36,7 @@ export async function listQuotas(cluster: Cluster, parts: readonly QuotaPart[]):
   }));
 }
 
-/** Sets limits of one entity; null removes one. Throws `BrokerError`. */
+/** Sets the limits of one entity. A null value removes the limit. Throws `BrokerError`. */
 export async function alterQuota(
   cluster: Cluster,
   entity: readonly QuotaPart[],

@@ -14,11 +14,10 @@ export interface BalanceFacts extends BalanceInput {
   readonly sizes: readonly ReplicaSize[];
 }
 
-/**
- * Collects brokers, partitions, sizes and running moves. A partition that is moving counts with its future replicas.
- */
+/** Collects brokers, partitions, sizes and running moves. A moving partition is counted with its target replicas. */
 export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
-  // A move that ends after the topics are read would otherwise count with both its old and its new replicas.
+  // Lists the moves before the topics too. Otherwise a move that ends after the topics are read would be counted with
+  // both its old and its new replicas.
   const earlierMoves = await listReassignments(cluster);
   const topics = await listTopics(cluster);
   const [{ brokers }, moves, dirs] = await Promise.all([

@@ -45,7 +45,10 @@ export function outcomesOfReplicas({ results }: Decoded<typeof alterReplicaLogDi
   );
 }
 
-/** Limits the bytes a second that each broker copies between its directories; null removes the limit. Throws `BrokerError`. */
+/**
+ * Limits the bytes per second that each broker copies between its directories; null removes the limit. Throws
+ * `BrokerError`.
+ */
 export async function throttleDirectories(
   cluster: Cluster,
   brokerIds: Iterable<number>,

@@ -7,14 +7,14 @@ import { partitionsByTopic, type TopicPartition } from "../../leaders.ts";
 import { callController, type Outcome } from "../call.ts";
 
 /**
- * Preferred: the first replica, if it is in sync. Unclean: any live replica of a partition without a leader; records
- * may be lost.
+ * "preferred" elects the first replica, if it is in sync. "unclean" elects any live replica of a partition without a
+ * leader, which may lose records.
  */
 export type ElectionKind = "preferred" | "unclean";
 
 /**
- * Elects leaders of some partitions, or of all that need it. Outcomes are named `topic-partition`. Partitions that
- * need no election have ELECTION_NOT_NEEDED, and are left out when all were requested.
+ * Elects leaders for the given partitions, or for all partitions that need an election. Outcomes are named
+ * `topic-partition`. A partition that needs no election gets ELECTION_NOT_NEEDED, or is omitted if `places` is null.
  */
 export async function electLeaders(
   cluster: Cluster,

@@ -14,7 +14,7 @@ export interface ReplicasWanted extends TopicPartition {
 
 /** A partition that is being reassigned. */
 export interface Reassignment extends TopicPartition {
-  /** All replicas during the move: those that stay, that are added and that are removed. */
+  /** All replicas during the move, including those being added and removed. */
   readonly replicas: readonly number[];
   readonly adding: readonly number[];
   readonly removing: readonly number[];

@@ -13,7 +13,7 @@ const RATES = ["leader.replication.throttled.rate", "follower.replication.thrott
 const LEADER_REPLICAS = "leader.replication.throttled.replicas";
 const FOLLOWER_REPLICAS = "follower.replication.throttled.replicas";
 
-/** The brokers that a move copies to, and those that may serve it. */
+/** The target brokers of a move, and the brokers that may be its source. */
 export interface ThrottledMove extends TopicPartition {
   /** The replicas before the move, one of which is the leader. */
   readonly sources: readonly number[];

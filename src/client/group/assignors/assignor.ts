@@ -40,8 +40,8 @@ export function emptyAssignments(members: readonly AssignorMember[]): Map<string
 }
 
 /**
- * The order of members in all of Kafka's assignors: static members by their instance id, then the others by member id.
- * This lets static members keep their partitions across restarts, which change their member id.
+ * Sorts members as all of Kafka's assignors do: static members by instance id, then the others by member id. So static
+ * members keep their partitions across restarts, although a restart changes their member id.
  */
 export function inOrder(members: readonly AssignorMember[]): AssignorMember[] {
   return [...members].sort((a, b) => {

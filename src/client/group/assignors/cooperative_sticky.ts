@@ -1,7 +1,7 @@
 /**
- * The assignor "cooperative-sticky" (KIP-429): first balances as well as possible, then moves as little as possible. A
- * partition that moves is at first only revoked from its owner. The owner then joins again, and this second rebalance
- * assigns the partition to its new owner. Racks (KIP-881) are ignored.
+ * The assignor "cooperative-sticky" (KIP-429). Its first priority is balance, and its second is to move few partitions.
+ * Moving a partition takes two rebalances. The first only revokes it from its owner, who then joins again. The second
+ * assigns it to its new owner. Racks (KIP-881) are ignored.
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -37,7 +37,7 @@ export const cooperativeStickyAssignor: Assignor = {
   },
 };
 
-/** Whether another member must give up a partition before `rank` may have it. */
+/** Whether another member must give up a partition before the member at `rank` may have it. */
 function isStillHeld(previous: number, rank: number): boolean {
   return previous === CONTESTED || (previous !== NOBODY && previous !== rank);
 }

@@ -1,8 +1,8 @@
 /**
- * Makes the loads of members as equal as their subscriptions allow. When no member can take a partition directly from a
- * more loaded member, a chain may help: A gives a partition to B, and B gives another partition to C. When no chain
- * ends at a member with two fewer partitions than its first member, the sum of the squared loads is minimal (Harvey et
- * al., "Semi-matchings for bipartite graphs and load balancing", 2003).
+ * Makes the loads of members as equal as their subscriptions allow. If no member can take a partition directly from a
+ * more loaded member, a chain may help: A gives a partition to B, and B gives another partition to C. A chain helps if
+ * its last member has at least two fewer partitions than its first. When no such chain exists, the sum of the squared
+ * loads is minimal (Harvey et al., "Semi-matchings for bipartite graphs and load balancing", 2003).
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -33,7 +33,8 @@ export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
   const { owners, loads, topics } = dealt;
   const held = Array.from(loads, () => new Map<string, number[]>());
   for (const number of movable) addTo(held[owners[number]!]!, topics[number]!, number);
-  // Members that a failed search has reached can neither give nor take, so later chains skip them.
+  // Marks the members that a failed search has visited. They can neither give nor take a partition, so later chains
+  // skip them.
   const settled = new Uint8Array(loads.length);
   for (let giver = heaviest(loads, settled); giver !== NOBODY; giver = heaviest(loads, settled)) {
     const links = new Map<number, Link>();

@@ -1,6 +1,6 @@
 /**
- * The owners of partitions before a rebalance, as members claim them. Of several claims, the newest generation wins
- * (KIP-792); if two claims have the same generation, neither wins.
+ * The owners of partitions before a rebalance, according to the members' claims. If several members claim a partition,
+ * the claim with the newest generation wins (KIP-792). If two claims have the same generation, neither wins.
  */
 
 import { ByteReader } from "../../../core/bytes/bytes.ts";
@@ -12,13 +12,19 @@ export const NOBODY = -1;
 /** Marks a partition that several members of one generation claim. */
 export const CONTESTED = -2;
 
-/** All partitions to assign, numbered in the order of topics and indexes, and all members by rank. */
+/**
+ * All partitions to assign, and all members. Partitions are numbered by topic and then by index. Members are ordered by
+ * rank.
+ */
 export class Ownership {
   readonly members: readonly AssignorMember[];
   /** Topic and index of each partition, by its number. */
   readonly topics: readonly string[];
   readonly indexes: readonly number[];
-  /** The rank of the member that had a partition, {@link NOBODY} or {@link CONTESTED}, by its number. */
+  /**
+   * The previous owner of each partition, indexed by partition number: a member's rank, {@link NOBODY} or
+   * {@link CONTESTED}.
+   */
   readonly previous: Int32Array;
 
   constructor(
@@ -65,7 +71,10 @@ export class Ownership {
   }
 }
 
-/** Since version 2 of the subscription the generation is a field of it; before, it was the assignor's user data. */
+/**
+ * Since version 2, the subscription has a field for the generation. In earlier versions the generation is in the
+ * assignor's user data.
+ */
 function generationOf({ generationId, userData }: Subscription): number {
   if (generationId >= 0) return generationId;
   return userData === null || userData.length < 4 ? NO_GENERATION : new ByteReader(userData).readInt32();

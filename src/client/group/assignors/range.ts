@@ -1,7 +1,7 @@
 /**
- * The assignor "range": for each topic separately, every member gets a range of neighbouring partitions. So members
- * with equal rank have the same partition numbers of topics that are partitioned alike, which joins of streams need.
- * Racks (KIP-881) are ignored.
+ * The assignor "range": for each topic separately, every member gets a range of consecutive partitions. If topics are
+ * partitioned alike, a member gets the same partition numbers in each of them. Stream joins need this. Racks (KIP-881)
+ * are ignored.
  */
 
 import { type Assignments, type Assignor, emptyAssignments, inOrder, subscribedTopics } from "./assignor.ts";

@@ -19,7 +19,7 @@ export const roundRobinAssignor: Assignor = {
     let turn = 0;
     for (const topic of subscribedTopics(partitionCounts, members)) {
       for (let partition = 0; partition < (partitionCounts.get(topic) ?? 0); partition++) {
-        // At least one member subscribes to every topic of the list, so this ends.
+        // The loop ends, because every topic in the list has at least one subscriber.
         while (!ordered[turn]!.topics.has(topic)) turn = (turn + 1) % ordered.length;
         addTo(ordered[turn]!.assigned, topic, partition);
         turn = (turn + 1) % ordered.length;

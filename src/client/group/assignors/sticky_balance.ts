@@ -15,7 +15,7 @@ export function balanceEqual(ownership: Ownership): Owners {
   const { members, previous, partitionCount } = ownership;
   const owners: Owners = new Int32Array(partitionCount).fill(NOBODY);
   const fair = Math.floor(partitionCount / members.length);
-  /** How many members have one more than the fair share. */
+  /** The number of members that get one partition more than the fair share. */
   let extras = partitionCount % members.length;
   const loads = new Int32Array(members.length);
   for (let number = 0; number < partitionCount; number++) {
@@ -52,8 +52,9 @@ function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number
 }
 
 /**
- * For members with different subscriptions: loads as equal as possible. The result is optimal, not only better than
- * any single move, so that a group settles: partitions that members gave up can be assigned without further moves.
+ * For members with different subscriptions: makes the loads as equal as possible. The result is a global optimum, not
+ * just a local one. This lets a group settle, because partitions that members gave up can be assigned without further
+ * moves.
  */
 export function balanceUnequal(ownership: Ownership): Owners {
   const { members, previous, topics } = ownership;

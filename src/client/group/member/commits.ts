@@ -20,7 +20,7 @@ interface CommitsParts {
   readonly options: GroupConsumerOptions;
 }
 
-/** How long the last commit may take while other members wait for this one. */
+/** The timeout of the last commit, during which other members wait for this member. */
 const LAST_COMMIT_TIMEOUT_MS = 5_000;
 
 export function notAMember(groupId: string): BrokerError {
@@ -69,7 +69,8 @@ export class Commits {
   /** The member's identity for a commit. Throws {@link BrokerError} when the member is not in the group. */
   committer(): Committer {
     const { membership: { memberId, generationId }, options: { groupId, groupInstanceId } } = this.#parts;
-    // The coordinator treats such a commit as an administrator's commit, and may accept it.
+    // Never commits without a generation. The coordinator would treat that as an administrator's commit, and might
+    // accept it.
     if (generationId === NO_GENERATION) throw notAMember(groupId);
     return { groupId, memberId, generationId, groupInstanceId };
   }
@@ -96,7 +97,8 @@ export class Commits {
       const isNewer = membership.losses === losses && membership.generationId > generationId;
       if (isNewer) return await this.commit(offsets, options);
     }
-    // The member may have joined again meanwhile; then the refusal concerns its earlier generation.
+    // Ignores the error code if the member has joined again meanwhile, because the error then concerns an earlier
+    // generation.
     if (generationId === membership.generationId) membership.onErrorCode(first.errorCode);
     throw new BrokerError(`commit the offset of ${keyOf(first)} for group "${groupId}"`, first.errorCode);
   }

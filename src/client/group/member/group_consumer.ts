@@ -1,7 +1,7 @@
 /**
- * A consumer in a group: joins, reads its partitions from the committed offsets, commits what was processed, and
- * follows every rebalance. Everything that concerns the caller happens inside {@link GroupConsumer.next}; only
- * heartbeats run beside it.
+ * A consumer in a group. It joins, reads its partitions from the committed offsets, commits the processed offsets, and
+ * follows every rebalance. Everything that affects the caller happens inside {@link GroupConsumer.next}. Only
+ * heartbeats run in the background.
  */
 
 import { messageOf } from "../../../core/errors.ts";
@@ -33,8 +33,8 @@ type RequiredOptions = Pick<GroupConsumerOptions, "groupId" | "topics">;
 const NO_PARTITIONS: TopicPartitions = new Map();
 const REJOIN_BACKOFF_MS = 500;
 /**
- * How long to wait for the metadata of an assigned partition: the group leader may have used a broker that knew the
- * partition earlier.
+ * How long to wait for the metadata of an assigned partition. The group leader may have learned about the partition
+ * from a broker with newer metadata.
  */
 const METADATA_WAIT_MS = 5_000;
 
@@ -49,7 +49,9 @@ export class GroupConsumer {
   readonly #positions = new ReadPositions();
   readonly #commits: Commits;
   #topics: readonly string[];
-  /** Counts the calls of {@link rejoin}, and stores the count at the time of the last JoinGroup request. */
+  /**
+   * `#news` counts the calls of {@link rejoin}. `#toldNews` is that count at the time of the last JoinGroup request.
+   */
   #news = 0;
   #toldNews = 0;
   /**
@@ -74,7 +76,9 @@ export class GroupConsumer {
   #wakeAtMs = Infinity;
   #topicsDueMs = Infinity;
   #running: Promise<unknown> = Promise.resolve();
-  /** Whether the consumer is waiting. Otherwise its caller or its listener is working, and must not take too long. */
+  /**
+   * Whether the consumer is waiting. If false, its caller or its listener is working, and that work has a time limit.
+   */
   #isIdle = false;
   #lastIdleMs: number;
   #closed = false;
@@ -156,8 +160,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Commits and follows rebalances for a caller that needs a long time for the last records of {@link next}. Resolves
-   * with whether this member should still process the remaining records. Rejects like {@link next}.
+   * Commits offsets and follows rebalances while the caller is still busy with the last records of {@link next}.
+   * Resolves with whether this member should still process the remaining records. Rejects like {@link next}.
    */
   async keepUp(): Promise<boolean> {
     if (this.#closed) return false;
@@ -180,15 +184,15 @@ export class GroupConsumer {
     this.rejoin("the subscription changed");
   }
 
-  /** Makes the group assign its partitions anew. */
+  /** Triggers a rebalance of the group. */
   rejoin(reason: string): void {
     this.#news++;
     this.#membership.requestRejoin(reason);
   }
 
   /**
-   * Returns no more records of a partition until {@link resume}. Records that were already fetched are then fetched
-   * again.
+   * Stops returning records of a partition until {@link resume}. Records that were already fetched are dropped, and
+   * fetched again after the resume.
    */
   pause(place: TopicPartition): void {
     this.#fetcher.remove(place);
@@ -196,7 +200,7 @@ export class GroupConsumer {
   }
 
   resume(place: TopicPartition): void {
-    // Records that were fetched before would come again.
+    // Drops the records that are already fetched; otherwise they would be returned twice.
     this.pause(place);
     const offset = this.#positions.position(place);
     if (offset !== undefined) this.#fetcher.add(place, offset, this.#positions.leaderEpoch(place));
@@ -210,7 +214,8 @@ export class GroupConsumer {
 
   /** The member and its processed offsets, for a transaction. Throws {@link BrokerError} when it is not in the group. */
   progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
-    // The member may have joined again, and still have the positions of partitions that it has lost.
+    // A generation alone is not enough: the member may have joined again, but still hold the positions of partitions
+    // that it has lost.
     if (!this.#isMember) throw notAMember(this.#options.groupId);
     return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
   }
@@ -228,7 +233,7 @@ export class GroupConsumer {
   async #close(): Promise<void> {
     this.#closed = true;
     this.#wake();
-    // A running JoinGroup may be waiting for other members.
+    // Cancels a running JoinGroup, because it may be waiting for other members.
     if (this.#joining !== null) this.#membership.stopJoining();
     await this.#running;
     await this.#joining;
@@ -264,8 +269,8 @@ export class GroupConsumer {
   async #followGroup(): Promise<void> {
     const { rejoinReason, isCooperative, losses } = this.#membership;
     if (this.#joined?.losses !== losses) this.#joined = null;
-    // The assignment of the last generation must be applied first: otherwise the next one moves these partitions
-    // (KIP-429).
+    // Joins again only after the last generation's assignment is applied. Otherwise the next rebalance would move these
+    // partitions (KIP-429).
     if (this.#joined === null && this.#joining === null && rejoinReason !== null) await this.#startJoin();
     if (this.#joining !== null && (!isCooperative || this.#owned.size === 0)) await this.#joining;
     if (this.#joinError !== null) await this.#onJoinError();
@@ -304,7 +309,7 @@ export class GroupConsumer {
     return encodeSubscription({
       topics: new Set(this.#topics),
       userData: assignor.userData(generationId),
-      // Partitions that were lost while joining may have another owner now.
+      // Claims no partitions if they were lost while joining, because they may have another owner now.
       owned: losses === this.#lossesSeen ? this.#owned : NO_PARTITIONS,
       generationId,
       rackId: null,
@@ -325,7 +330,10 @@ export class GroupConsumer {
     await this.#cluster.options.timers.sleep(REJOIN_BACKOFF_MS);
   }
 
-  /** Takes over a new generation: gives up partitions that the member no longer owns and starts with new ones. */
+  /**
+   * Applies a new generation: gives up the partitions that the member no longer owns, and starts reading the new
+   * partitions.
+   */
   async #takeOver({ isLeader, assignor, losses, ...joined }: Joined): Promise<void> {
     this.#joined = null;
     this.#failingSinceMs = null;
@@ -346,7 +354,7 @@ export class GroupConsumer {
     if (revoked.size > 0) {
       await this.#commits.commitLast();
       await this.#revoke(revoked);
-      // The next rebalance assigns them to their new owners (KIP-429).
+      // Rejoins, so that the next rebalance assigns the revoked partitions to their new owners (KIP-429).
       this.#membership.requestRejoin("partitions were revoked");
     }
     const added = minus(assigned, this.#owned);
@@ -400,7 +408,7 @@ export class GroupConsumer {
     const places = flatten(assigned).filter(({ topic }) => this.#topics.includes(topic));
     const exists = ({ topic, partition }: TopicPartition) =>
       this.#cluster.known(topic)?.partitions[partition] !== undefined;
-    // A topic may have been created again since this member last read it.
+    // New partitions need fresh metadata, because a topic may have been created again since this member last read it.
     const hasNew = minus(assigned, this.#owned).size > 0;
     if (this.#firstCounts === null || hasNew || !places.every(exists)) {
       const retries = new Retries(this.#cluster.options, { timeoutMs: METADATA_WAIT_MS });
@@ -485,7 +493,7 @@ export class GroupConsumer {
     });
   }
 
-  /** Keeps one timer for the earliest due time; it is set again for later times. */
+  /** Keeps a single timer, for the earliest due time. The timer is set again for later times after it fires. */
   #wakeAt(dueMs: number): void {
     if (dueMs >= this.#wakeAtMs || this.#closed) return;
     this.#wakeTimer?.cancel();

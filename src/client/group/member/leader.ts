@@ -27,8 +27,8 @@ export class Leader {
   }
 
   /**
-   * The reason why a new assignment is needed, or null. Never rejects: a cluster that does not respond counts as
-   * unchanged.
+   * Returns the reason why a new assignment is needed, or null. Never rejects: if the cluster does not respond, it
+   * counts as unchanged.
    */
   async whatChanged(): Promise<string | null> {
     try {

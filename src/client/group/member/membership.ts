@@ -36,7 +36,10 @@ export interface MemberVoice {
   metadataFor(assignor: Assignor): Uint8Array;
   /** Called in the leader: assigns partitions to members. */
   assign(assignor: Assignor, members: readonly AssignorMember[]): Promise<Assignments>;
-  /** Called instead in a leader that has restarted, whose group keeps its assignment (KIP-814). */
+  /**
+   * Called instead of the assignment in a leader that has restarted, because its group keeps the existing assignment
+   * (KIP-814).
+   */
   watch?(members: readonly AssignorMember[]): Promise<void>;
 }
 
@@ -75,7 +78,7 @@ export interface MembershipParts {
   readonly cluster: Cluster;
   readonly coordinator: CoordinatorClient;
   readonly options: MembershipOptions;
-  /** Whether the member still processes records; otherwise heartbeats must not keep its partitions. */
+  /** Whether the member still processes records. If not, heartbeats must stop keeping its partitions assigned to it. */
   readonly isAlive: () => boolean;
   /** Called when the member must join again, or has failed. */
   readonly onAttention: () => void;
@@ -86,7 +89,7 @@ export interface MembershipParts {
 type JoinResponse = Decoded<typeof joinGroup.response>;
 
 const LEAVE_TIMEOUT_MS = 5_000;
-/** How long a member that leaves waits for the assignment of a generation that it has joined. */
+/** How long a leaving member waits for its assignment, if it has already joined a generation. */
 const SYNC_TIMEOUT_MS = 2_000;
 
 export class Membership {
@@ -119,7 +122,9 @@ export class Membership {
     return this.#generationId;
   }
 
-  /** How many times the member was removed: each time, other members may have got its partitions. */
+  /**
+   * How many times the member was removed from the group. Each time, other members may have received its partitions.
+   */
   get losses(): number {
     return this.#losses;
   }
@@ -149,8 +154,8 @@ export class Membership {
   }
 
   /**
-   * Joins the group and resolves with the member's partitions in the new generation. Throws {@link BrokerError} when
-   * the group refuses it and `UnreachableError` when the coordinator does not answer.
+   * Joins the group and resolves with the member's partitions in the new generation. Throws {@link BrokerError} if the
+   * group rejects the member, and `UnreachableError` if the coordinator does not respond.
    */
   async join(voice: MemberVoice): Promise<Joined> {
     this.#stopHeartbeats();
@@ -187,9 +192,9 @@ export class Membership {
   }
 
   /**
-   * Cancels a join attempt that waits for other members; the attempt rejects. An attempt that only waits for the
-   * leader's assignment gets some time to finish, because the group accepts no commit until then. Call this only before
-   * leaving.
+   * Cancels a join attempt that waits for other members; the attempt then rejects. An attempt that only waits for the
+   * leader's assignment gets some time to finish, because the group accepts no commit until it does. Call this only
+   * before leaving.
    */
   stopJoining(): void {
     const { coordinator, cluster } = this.#parts;
@@ -216,12 +221,12 @@ export class Membership {
     const { coordinator, options, cluster } = this.#parts;
     const { groupId, groupInstanceId } = options;
     const memberId = this.#memberId;
-    // A JoinGroup may be waiting on this connection.
+    // Drops the connection first, because a JoinGroup may still be waiting on it.
     coordinator.abandon("membership");
     this.#memberId = "";
     this.#generationId = NO_GENERATION;
-    // A static member comes back with its instance id. Until its session times out no other member gets its
-    // partitions (KIP-345).
+    // A static member sends no LeaveGroup, because it will come back with its instance id. No other member gets its
+    // partitions until its session times out (KIP-345).
     if (memberId === "" || groupInstanceId !== null) return;
     try {
       await coordinator.ask(leaveGroup, {
@@ -235,10 +240,9 @@ export class Membership {
   }
 
   /**
-   * The response arrives when all members have joined, which may take the whole rebalance timeout. Meanwhile the
-   * request is resent after each request timeout: a coordinator whose machine has lost power never responds, and the
-   * group may have another coordinator by now. The coordinator identifies the member by its id, and responds to the
-   * last request.
+   * Sends JoinGroup. The response arrives when all members have joined, which may take the whole rebalance timeout.
+   * Meanwhile the request is resent after each request timeout, because the coordinator may have lost power and been
+   * replaced. Resending is safe: the coordinator identifies the member by its id, and responds to the last request.
    */
   #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
     const { coordinator, options } = this.#parts;
@@ -384,7 +388,8 @@ export class Membership {
         generationId,
         memberId: this.#memberId,
       }, { requestTimeoutMs: sessionTimeoutMs, timeoutMs: 0 });
-      // The member may have joined again meanwhile; then the response concerns its earlier generation.
+      // Ignores the response if the member has joined again meanwhile, because the response then concerns an earlier
+      // generation.
       if (this.#timer !== timer || generationId !== this.#generationId) return;
       this.onErrorCode(errorCode);
       if (errorCode !== ErrorCode.NONE && this.#rejoinReason === null) this.#fail(errorCode, null);

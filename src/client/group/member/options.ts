@@ -11,7 +11,7 @@ export interface MembershipOptions {
   readonly groupId: string;
   /** Makes the member a static one, which may restart without a rebalance (KIP-345); null for a dynamic member. */
   readonly groupInstanceId: string | null;
-  /** In order of preference; the group uses an assignor that all its members support. */
+  /** The assignors in order of preference. The group uses an assignor that all its members support. */
   readonly assignors: readonly (AssignorName | Assignor)[];
   /** The session timeout: without a heartbeat for so long the member is removed, in milliseconds. */
   readonly sessionTimeoutMs: number;
@@ -28,7 +28,7 @@ export const defaultMembershipOptions: Omit<MembershipOptions, "groupId"> = {
   heartbeatIntervalMs: 3_000,
 };
 
-/** Receives the changes of a member's partitions, between two polls. The next poll waits for the returned promise. */
+/** Notified of changes to a member's partitions, between two polls. The next poll waits for the returned promise. */
 export interface RebalanceListener {
   /**
    * The member is about to join again, and keeps its partitions until {@link onAssigned} or {@link onRevoked}. Commits
@@ -52,7 +52,7 @@ export interface GroupConsumerOptions extends MembershipOptions {
   readonly protocol: "classic" | "consumer";
   /** The start position for partitions without a committed offset; new partitions are read from their start. */
   readonly startAt: Position;
-  /** The interval of automatic commits, in milliseconds; null leaves them to the caller. */
+  /** The interval of automatic commits, in milliseconds. With null, the caller must commit. */
   readonly autoCommitIntervalMs: number | null;
   /** How often the leader checks for new partitions, in milliseconds. */
   readonly metadataMaxAgeMs: number;

@@ -8,7 +8,7 @@ import { keyOf } from "../topic_partitions.ts";
 interface Progress extends TopicPartition {
   /** The offset of the next record to return. */
   position: number;
-  /** All records below it have been processed. */
+  /** All records below this offset have been processed. */
   processed: number;
   /** The committed offset; -1 for none. */
   committed: number;
@@ -53,7 +53,10 @@ export class ReadPositions {
     progress.leaderEpoch = -1;
   }
 
-  /** Returns records to the caller if they are the next ones of a partition that the member owns. */
+  /**
+   * Advances the position and returns true if these are the next records of a partition that the member owns. Only then
+   * does the caller get them.
+   */
   give(fetched: FetchedRecords): boolean {
     const progress = this.#partitions.get(keyOf(fetched));
     if (progress?.position !== fetched.fromOffset) return false;

@@ -64,7 +64,7 @@ export interface Member {
   /** In the member's order of preference, each name once. */
   protocols: readonly MemberProtocol[];
   assignment: Uint8Array;
-  /** Whether the member still waits for its first JoinGroup response; this wait does not keep it alive. */
+  /** Whether the member still waits for its first JoinGroup response. Its session can expire during this wait. */
   isNew: boolean;
   awaitingJoin: Waiting | null;
   awaitingSync: Waiting | null;
@@ -93,7 +93,7 @@ export class ClassicGroup implements Group {
   readonly type = "classic";
   readonly groupId: string;
   state: ClassicGroupState = "Empty";
-  /** When `state` was entered, on the wall clock; -1 when the record it was loaded from does not say. */
+  /** The wall-clock time at which the group entered `state`; -1 if the loaded record has no such time. */
   stateTimestampMs: number;
   generationId = 0;
   /** Null until the first member joins: a group that only stores offsets (a simple group) has none. */
@@ -171,7 +171,10 @@ export class ClassicGroup implements Group {
     if (member.awaitingJoin !== null) this.awaitingJoinCount++;
   }
 
-  /** Removes a member, whose requests the caller has answered. When it was the leader, another member leads. */
+  /**
+   * Removes a member. The caller must already have responded to its waiting requests. If the member was the leader,
+   * another member becomes the leader.
+   */
   removeMember(member: Member): void {
     assert(
       member.awaitingJoin === null && member.awaitingSync === null,
@@ -263,8 +266,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns a test for topics: whether a member subscribes to it now. When the broker cannot read a consumer group's
-   * subscriptions, every topic counts as subscribed.
+   * Returns a predicate that says whether any member currently subscribes to a topic. If the broker cannot read a
+   * consumer group's subscriptions, every topic counts as subscribed.
    */
   subscription(): (topic: string) => boolean {
     const { subscribedTopics, usesConsumerProtocol } = this;
@@ -286,7 +289,7 @@ export class ClassicGroup implements Group {
   }
 
   retentionStart(): RetentionStart | null {
-    // The next sweep looks at a group with appends in flight.
+    // Skips a group with appends in flight. The next sweep checks it again.
     if (this.state === "Dead" || this.appendsInFlight > 0) return null;
     if (this.protocolType === null) return sinceCommit;
     if (this.state === "Empty") {

@@ -31,10 +31,13 @@ import { replaceStaticMember } from "./static_member.ts";
 import type { GroupRequestContext, RequestOf } from "../types.ts";
 import { validateMember } from "./validate.ts";
 
-/** From this version on a new dynamic member is first given an id and asked to come back with it (KIP-394). */
+/**
+ * From this version on, a new dynamic member first receives a member id and must then join again with that id
+ * (KIP-394).
+ */
 const MEMBER_ID_REQUIRED_FROM = 4;
 
-/** A JoinGroup request on its way through the checks. */
+/** A JoinGroup request that is being validated. */
 export interface Join {
   readonly waiting: Waiting;
   readonly context: GroupRequestContext;
@@ -61,7 +64,7 @@ export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGrou
     if (consumerGroup.members.size > 0) {
       return joinConsumerGroup(shard, consumerGroup, event, join.protocols);
     }
-    // By the time the client retries, the group id and its offsets belong to a classic group.
+    // Deletes the consumer group. When the client retries, the group id and its offsets belong to a classic group.
     shard.write(request.groupId, consumerGroup.tombstones(), () => {});
     return refuse(shard, join, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
@@ -126,7 +129,8 @@ function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protoc
 
 /**
  * The next generation's record holds the members that have joined, and the static members, whose places are reserved.
- * The others may have crashed: a new member gets their space, and is removed if they return and need it.
+ * The other members may have crashed, so a new member may use their space. If they return and need the space, the new
+ * member is removed.
  */
 function makeRoomInRecord(
   shard: GroupShardState,
@@ -202,7 +206,7 @@ function joinNewDynamic(shard: GroupShardState, group: ClassicGroup, join: Join)
 
 function joinExisting(shard: GroupShardState, group: ClassicGroup, join: Join): void {
   const { request } = join;
-  // An id that was given out belongs to a dynamic member: it cannot come back as a static one.
+  // A pending member id was issued to a dynamic member, so it cannot be used to join as a static member.
   if (group.pendingJoin.has(request.memberId) && request.groupInstanceId === null) {
     return addMember(shard, group, join, request.memberId);
   }
@@ -249,8 +253,8 @@ function addMember(shard: GroupShardState, group: ClassicGroup, join: Join, memb
   member.awaitingJoin = join.waiting;
   group.addMember(member, join.request.protocolType);
   if (group.initialRebalance !== null) group.initialRebalance.newMemberAdded = true;
-  // A member that does not know its id cannot send heartbeats, and the coordinator cannot see whether its client has
-  // disconnected.
+  // Starts a timeout for the new member. It cannot send heartbeats before it knows its id, and the coordinator cannot
+  // see whether its client has disconnected.
   shard.armSession(member, shard.config.newMemberJoinTimeoutMs);
   const reason = join.request.reason ?? "new member";
   rebalanceOrCompleteJoin(shard, group, `${memberId}: ${reason}`);

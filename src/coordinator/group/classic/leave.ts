@@ -72,7 +72,7 @@ function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveReques
   const sizeBefore = group.members.size;
   const results = request.members.map((member) => leaveOne(shard, group, member));
   const lastAppend = shard.inFlight.last;
-  // Giving back a member id that was never used to join causes no rebalance.
+  // Leaving with a pending member id, which never joined, causes no rebalance.
   if (group.members.size === sizeBefore) maybeCompleteJoin(shard, group);
   else rebalanceOrCompleteJoin(shard, group, `left: ${request.members.map(describeLeaving).join(", ")}`);
   shard.dropIfTrivial(group);

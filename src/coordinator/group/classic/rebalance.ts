@@ -55,7 +55,7 @@ export function joinedMembers(group: ClassicGroup): JoinGroupResponse["members"]
   }));
 }
 
-/** Answers a member's waiting JoinGroup; returns whether there was one. */
+/** Responds to a member's waiting JoinGroup request. Returns false if no request was waiting. */
 export function answerJoin(
   shard: GroupShardState,
   group: ClassicGroup,
@@ -69,7 +69,7 @@ export function answerJoin(
   return true;
 }
 
-/** Parks a member's JoinGroup request. An older request that is still parked was abandoned by its sender. */
+/** Parks a member's JoinGroup request. It replaces any older parked request, which the client must have abandoned. */
 export function parkJoin(
   shard: GroupShardState,
   group: ClassicGroup,
@@ -85,7 +85,7 @@ export function parkJoin(
   group.setAwaitingJoin(member, waiting);
 }
 
-/** Answers a member's waiting SyncGroup; returns whether there was one. */
+/** Responds to a member's waiting SyncGroup request. Returns false if no request was waiting. */
 export function answerSync(
   shard: GroupShardState,
   group: ClassicGroup,
@@ -245,8 +245,8 @@ export function onMemberSynced(shard: GroupShardState, group: ClassicGroup, memb
 }
 
 /**
- * Gives each member its assignment, an empty one if `assignments` does not name it, and answers all that wait for
- * one.
+ * Sets each member's assignment, and responds to all members that wait for theirs. A member that is missing from
+ * `assignments` gets an empty assignment.
  */
 export function setAssignments(
   shard: GroupShardState,
@@ -256,7 +256,7 @@ export function setAssignments(
 ): void {
   for (const member of group.members.values()) {
     member.assignment = assignments.get(member.memberId) ?? NO_BYTES;
-    // While it waited, the member's session was not watched.
+    // Restarts the member's session timeout, which was suspended while the member waited.
     if (answerSync(shard, group, member, errorCode)) shard.armSession(member);
   }
 }
@@ -265,8 +265,8 @@ export function setAssignments(
 export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (member === undefined) return;
-  // A member that waits for a response cannot send heartbeats; the response restarts its session. A new member is the
-  // exception: only its session timeout shows that its client is gone.
+  // A member that waits for a response cannot send heartbeats, so it does not expire; the response restarts its
+  // session. A new member does expire, because only the session timeout can show that its client is gone.
   if (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null)) return;
   dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);

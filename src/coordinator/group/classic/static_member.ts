@@ -48,7 +48,8 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
       } else persistReplacement(shard, group, change, leaderBefore);
       return;
     case "CompletingRebalance":
-      // The leader may already be assigning to the old id, and the new one would get nothing.
+      // Starts a rebalance. The leader may already be computing assignments for the old id, and the new id would get no
+      // partitions.
       prepareRebalance(shard, group, `static member ${replacement.memberId} rejoined`);
       return;
     case "PreparingRebalance":
@@ -61,8 +62,8 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
 }
 
 /**
- * Whether the new member subscribes to other topics than the old one. Kafka does not compare them, so there an added
- * topic is not read until the group rebalances for another reason (KAFKA-12759).
+ * Whether the new member subscribes to different topics than the old member. Kafka does not compare them, so in Kafka
+ * an added topic is not read until the group rebalances for another reason (KAFKA-12759).
  */
 function hasOtherTopics(group: ClassicGroup, { current, replacement }: Replacement): boolean {
   if (!group.usesConsumerProtocol) return false;
@@ -101,8 +102,8 @@ function persistReplacement(
     group,
     records: [groupMetadataRecord(group, assignments)],
     onSettled: (errorCode) => {
-      // If a rebalance began meanwhile, it sends or has sent this member's response. If the member was replaced again,
-      // it has been fenced.
+      // Sends no response in two cases: a rebalance began meanwhile and sends the response itself, or the member was
+      // replaced again and has been fenced.
       if (group.state !== "Stable" || replacement.awaitingJoin !== waiting) return;
       if (errorCode === ErrorCode.NONE) {
         answerJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));
@@ -124,7 +125,7 @@ function replacedResponse(
   if (waiting.apiVersion >= SKIP_ASSIGNMENT_FROM) {
     return { ...response, skipAssignment: leads, members: leads ? joinedMembers(group) : [] };
   }
-  // An older client that learned that it leads would assign partitions again, and the result would be ignored. It
-  // gets the old leader's id, so it acts as a follower.
+  // Returns the old leader's id, so that an older client acts as a follower. As the leader it would assign partitions
+  // again, and the result would be ignored.
   return { ...response, leader: leaderBefore, members: [] };
 }

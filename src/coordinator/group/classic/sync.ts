@@ -63,7 +63,7 @@ function differs(requested: string | null, known: string | null): boolean {
 
 /** Stores the leader's assignments; once they are committed, the generation is stable. */
 function persistAssignments(shard: GroupShardState, group: ClassicGroup, request: SyncGroupRequest): void {
-  // The leader has retried while its first assignment is in flight to the log. The first assignment wins.
+  // The leader has retried while its first assignment is still being written to the log. The first assignment wins.
   if (group.assignmentAppendId !== 0) return;
   const assignments = new Map<string, Uint8Array>();
   for (const { memberId, assignment } of request.assignments) {
@@ -78,7 +78,7 @@ function persistAssignments(shard: GroupShardState, group: ClassicGroup, request
     group,
     records: [groupMetadataRecord(group, assignments)],
     onSettled: (errorCode) => {
-      // Another rebalance that began meanwhile has answered all members.
+      // Another rebalance began meanwhile and has already responded to all members.
       if (group.assignmentAppendId !== appendId) return;
       group.assignmentAppendId = 0;
       onAssignmentsSettled(shard, group, assignments, errorCode);

@@ -18,8 +18,9 @@ export interface Committing {
 }
 
 /**
- * The error of a commit, or NONE. A member that does not know its newest epoch yet may commit offsets of the partitions
- * that it had before. `apiVersion` is that of OffsetCommit; null in a transaction.
+ * Validates a commit, and returns its error code or NONE. A member that does not know its newest epoch yet may still
+ * commit offsets for the partitions that it had before. `apiVersion` is the version of OffsetCommit; null in a
+ * transaction.
  */
 export function checkCommit(group: ConsumerGroup, commit: Committing, apiVersion: number | null): number {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch, topics } = commit;

@@ -18,14 +18,14 @@ import { groupTombstones } from "./records/tombstones.ts";
 /** Partitions by the id of their topic. */
 export type Assignment = ReadonlyMap<Uuid, readonly number[]>;
 /**
- * A member's partitions, each with the member epoch in which it was assigned. Older epochs cannot commit offsets for
- * that partition.
+ * A member's partitions, each with the member epoch in which it was assigned. A commit with an older epoch is rejected
+ * for that partition.
  */
 export type Owned = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 
 export const NO_PARTITIONS: ReadonlyMap<Uuid, never> = new Map<Uuid, never>();
 
-/** The progress of a member towards its assignment, with Kafka's numbers. */
+/** The states of a member on the way to its target assignment. The numeric values are Kafka's. */
 export const MemberState = {
   STABLE: 0,
   /** The member still owns partitions that other members wait for. */
@@ -54,7 +54,7 @@ export interface ConsumerMember {
   /** One of {@link MemberState}. */
   readonly state: number;
   readonly assigned: Owned;
-  /** The partitions that it must give up before it gets others. */
+  /** The partitions that the member must revoke before it gets new ones. */
   readonly revoking: Owned;
   /** Set for a member that uses the classic protocol, as some do while a group migrates between protocols. */
   readonly classic: ClassicMetadata | null;
@@ -103,7 +103,7 @@ export function blankMember(memberId: string): ConsumerMember {
 export function subscribedTopics(
   { members, patterns }: Pick<ConsumerGroup, "members" | "patterns">,
 ): ReadonlySet<string> {
-  // Members with the same subscription share its list.
+  // Members with the same subscription share one list object, so the set removes the duplicates.
   const lists = new Set(Array.from(members.values(), ({ topicNames }) => topicNames));
   for (const { topics } of patterns.values()) lists.add(topics);
   return new Set([...lists].flat());
@@ -123,7 +123,7 @@ export class ConsumerGroup implements Group {
   assignmentTimestampMs = 0;
   readonly targets = new Map<string, Assignment>();
   readonly patterns = new Map<string, MatchedPattern>();
-  /** Whether the log has a record of Kafka 4.0 about the topics, which is not used any more. */
+  /** Whether the log has a partition metadata record from Kafka 4.0. That record type is no longer used. */
   hasPartitionMetadata = false;
   /** The topics that {@link metadataHash} was last compared with. */
   seenTopics: TopicsImage | null = null;
@@ -150,7 +150,7 @@ export class ConsumerGroup implements Group {
     return this.#members.get(this.#instances.get(instanceId) ?? "");
   }
 
-  /** The member that owns a partition, or has not given it up yet. */
+  /** The member that owns a partition or is still revoking it. */
   ownerOf(topicId: Uuid, partition: number): string | undefined {
     return this.#owners.get(topicId)?.get(partition);
   }
@@ -171,7 +171,10 @@ export class ConsumerGroup implements Group {
     }
   }
 
-  /** A shared list for members with the same subscription, so that it is processed once for all. */
+  /**
+   * Returns one shared list for all members with the same subscription, so that the subscription is processed only
+   * once.
+   */
   sharedNames(topicNames: readonly string[]): readonly string[] {
     for (const other of this.#members.values()) {
       if (isSameList(other.topicNames, topicNames)) return other.topicNames;
@@ -204,7 +207,7 @@ export class ConsumerGroup implements Group {
     return [...this.#members.values()].filter(({ classic }) => classic !== null);
   }
 
-  /** Returns a test for topics: whether a member subscribes to it now. */
+  /** Returns a predicate that says whether any member currently subscribes to a topic. */
   subscription(): (topic: string) => boolean {
     const subscribed = subscribedTopics(this);
     return (topic) => subscribed.has(topic);

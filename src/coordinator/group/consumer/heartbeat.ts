@@ -66,7 +66,7 @@ function refused({ errorCode, errorMessage }: Refusal): ConsumerGroupHeartbeatRe
   return heartbeatError(errorCode, errorMessage);
 }
 
-/** The member, updated from its heartbeat; the same object when nothing is new. */
+/** Returns the member updated from its heartbeat, or the same object if nothing has changed. */
 function updatedFrom({ group, member }: Admitted, { request, context }: ConsumerHeartbeat): ConsumerMember {
   const { subscribedTopicNames: names } = request;
   const updated = {

@@ -1,4 +1,7 @@
-/** Identifies the member of a heartbeat, and checks whether it may send it. The errors have Kafka's messages. */
+/**
+ * Identifies the member that sent a heartbeat, and checks whether the heartbeat is allowed. The errors have Kafka's
+ * messages.
+ */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../../protocol/messages/68_consumer_group_heartbeat.ts";
@@ -9,7 +12,7 @@ import { upgraded } from "./changeover/changeover.ts";
 import { type FoundGroup, isRefusal, type Refusal, refuse } from "./refusals.ts";
 import type { NamedPartitions } from "./assignment/reconcile.ts";
 
-/** A member as it was before its heartbeat, in its group. */
+/** A member and its group, in their state before the heartbeat. */
 export interface Admitted extends FoundGroup {
   readonly member: ConsumerMember;
   /** Whether the member is not yet in the group, or not under this id. */
@@ -34,14 +37,17 @@ export function admit(shard: GroupShardState, request: ConsumerGroupHeartbeatReq
   return refusal ?? { group, member: member!, isNew: false, replaces: null, begins };
 }
 
-/** The previous state of a joining member: it may be new, rejoin, or replace a static member. */
+/**
+ * Finds the previous state of a joining member. The member may be new, may be rejoining, or may be replacing a static
+ * member.
+ */
 export function findJoining(
   shard: GroupShardState,
   group: ConsumerGroup,
   { memberId, instanceId, isClassic }: {
     readonly memberId: string;
     readonly instanceId: string | null;
-    /** Whether it speaks the classic protocol. */
+    /** Whether the member uses the classic protocol. */
     readonly isClassic: boolean;
   },
 ): Omit<Admitted, "begins"> | Refusal {
@@ -57,7 +63,7 @@ export function findJoining(
   const member = instanceId === null ? known : sameInstance;
   if (member === undefined) return { group, member: blankMember(memberId), isNew: true, replaces: null };
   if (instanceId === null) return { group, member, isNew: false, replaces: null };
-  // Members of the classic protocol cannot announce that they will return.
+  // The check is skipped when the classic protocol is involved, because its members cannot announce a temporary leave.
   if (member.epoch !== AWAY_EPOCH && member.classic === null && !isClassic) {
     return refuse(
       ErrorCode.UNRELEASED_INSTANCE_ID,
@@ -70,7 +76,7 @@ export function findJoining(
   return { group, member: again, isNew: !isSame, replaces: isSame ? null : member };
 }
 
-/** The member that a heartbeat takes out of its group. */
+/** Finds the member that leaves its group with this heartbeat. */
 export function findLeaving(
   shard: GroupShardState,
   request: ConsumerGroupHeartbeatRequest,
@@ -112,8 +118,8 @@ function checkStaying(
   if (member.memberId !== request.memberId) return fencedInstance(member, request);
   const { memberEpoch, topicPartitions } = request;
   if (memberEpoch === member.epoch) return null;
-  // The response to the member's last heartbeat may have been lost; in that case it owns only partitions that it should
-  // own.
+  // Accepts the previous epoch, because the last heartbeat response may have been lost. In that case the member owns
+  // only partitions that it should own.
   if (
     memberEpoch === member.previousEpoch && memberEpoch < member.epoch &&
     holdsOnly(topicPartitions, member.assigned)

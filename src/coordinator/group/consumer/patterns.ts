@@ -1,10 +1,11 @@
-/** Which patterns of a consumer group have to be matched with the names of all topics again (KIP-848). */
+/** Decides which patterns of a consumer group must be matched against all topic names again (KIP-848). */
 
 import type { ConsumerGroupHeartbeatRequest } from "../../../protocol/messages/68_consumer_group_heartbeat.ts";
 import type { GroupShardState } from "../shard_state.ts";
 
 /**
- * The delay before patterns are matched again after topics or permissions change, because matching scans every topic.
+ * The delay before patterns are matched again after topics or permissions change. Matching is expensive, because it
+ * scans every topic.
  */
 const MIN_REFRESH_MS = 10_000;
 
@@ -20,7 +21,7 @@ export function patternsToMatch(
   for (const [pattern, matched] of group?.patterns ?? []) {
     const isCurrent = matched.topicsVersion === topicsVersion;
     const refreshMs = isCurrent ? shard.config.consumer.patternRefreshMs : MIN_REFRESH_MS;
-    // The wall clock may have been set back.
+    // Uses the absolute difference, because the wall clock may have been set back.
     if (Math.abs(nowMs - matched.timestampMs) >= refreshMs) patterns.add(pattern);
   }
   return [...patterns];

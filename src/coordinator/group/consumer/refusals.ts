@@ -10,7 +10,7 @@ export interface Refusal {
 
 export interface FoundGroup {
   readonly group: ConsumerGroup;
-  /** The records that create the group, if it has been of another type until now. */
+  /** The records that create the group, if the group had another type until now. */
   readonly begins: readonly GroupRecord[];
 }
 

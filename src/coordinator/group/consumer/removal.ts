@@ -11,7 +11,7 @@ import { Draft } from "./draft.ts";
 import { groupRecord, targetsRecord } from "./records/records.ts";
 import { memberTombstones } from "./records/tombstones.ts";
 
-/** The retry interval for a deadline that passes while records of its group are being written. */
+/** The retry interval for a deadline that expires while records of its group are being written. */
 export const RETRY_MS = 50;
 
 /** Removes members; their partitions are assigned again with the next heartbeat of another member. */
@@ -32,7 +32,7 @@ function removalRecords(
 ): GroupRecord[] {
   const { groupId, members } = group;
   const records: GroupRecord[] = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  // Until the first request a new coordinator does not know the topics.
+  // A new coordinator does not know the topics until it gets its first request.
   if (shard.topics === null) records.push(groupRecord(groupId, group.epoch + 1, group.metadataHash));
   else {
     const draft = new Draft(shard, group, shard.topics, records);
@@ -50,7 +50,7 @@ export function onMemberDeadline(shard: GroupShardState, deadline: Deadline<Grou
   const { groupId, members, overdue } = group;
   if (shard.groups.get(groupId) !== group || !members.has(memberId)) return;
   overdue.add(memberId);
-  // The deadline is disarmed when the member is removed, unless the log rejects the removal.
+  // Arms the deadline again, in case the log rejects the removal. A successful removal disarms it.
   shard.armIn(deadline, RETRY_MS);
   if (shard.isWriting(groupId)) return;
   const gone = [...overdue].filter((id) => members.has(id));

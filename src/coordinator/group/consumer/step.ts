@@ -1,4 +1,4 @@
-/** The next state of a member, from the committed state and its heartbeat. */
+/** Computes the next state of a member from the committed state and the member's heartbeat. */
 
 import { isSameList } from "../../../core/collections/lists.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
@@ -14,7 +14,7 @@ import { memberTombstones } from "./records/tombstones.ts";
 /** The heartbeat of a member, and the known topics. */
 export interface MemberUpdate {
   readonly updated: ConsumerMember;
-  /** The partitions that it reports; null when it reports none. */
+  /** The partitions that the member reports; null when it reports none. */
   readonly held: NamedPartitions | null;
   readonly topics: TopicsImage;
   /** The topics of patterns that had to be looked up. */
@@ -64,8 +64,8 @@ export function planStep(
 }
 
 /**
- * The topic names that a member subscribes to, sorted and without duplicates. Reuses an equal list of this or another
- * member.
+ * The topic names that a member subscribes to, sorted and without duplicates. If this or another member already has an
+ * equal list, that list is reused.
  */
 export function subscriptionOf(
   names: readonly string[],

@@ -1,10 +1,10 @@
 /**
  * OffsetCommit and TxnOffsetCommit: stores offsets. KIP-98, KIP-345, KIP-447. A commit by a member needs the current
- * generation and counts as a heartbeat; a commit without a member (by an administrator, or a consumer with manual
- * assignment) needs a group without members.
+ * generation and counts as a heartbeat. A commit without a member (by an administrator, or by a consumer with manual
+ * assignment) is allowed only if the group has no members.
  *
  * In a transaction the offsets take effect when the transaction commits. Producers before KIP-447 name no member. A
- * producer that names a member may commit during a rebalance: the next owner of the partition waits until the
+ * producer that names a member may commit during a rebalance, because the next owner of the partition waits until the
  * transaction has ended.
  */
 

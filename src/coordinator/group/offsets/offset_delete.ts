@@ -1,6 +1,7 @@
 /**
- * Removes offsets on request (OffsetDelete, KIP-496), with their group (DeleteGroups, KIP-229) and with their topic.
- * For removal, an offset that is in flight counts as already in the log.
+ * Removes offsets in three cases: on request (OffsetDelete, KIP-496), when their group is deleted (DeleteGroups,
+ * KIP-229), and when their topic is deleted. An offset that is still in flight is removed as if it were already in the
+ * log.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
@@ -78,7 +79,8 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  // The driver deletes the state of a share group first; a member has joined and left since then.
+  // The driver deletes the state of a share group before this step. If state exists again, a member has joined and left
+  // in between.
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
@@ -98,8 +100,8 @@ export function buryGroup(shard: GroupShardState, group: Group, options: Burial)
 }
 
 /**
- * Until the records are committed the group is Dead, and requests for it get a retriable error. If the commit fails,
- * the group is as it was.
+ * Until the records are committed, the group is Dead and requests for it get a retriable error. If the commit fails,
+ * the group is restored.
  */
 function buryClassicGroup(
   shard: GroupShardState,
@@ -131,7 +133,7 @@ export function stepTopicsDeleted(
   const isGone = (topic: string, value: OffsetCommitValue) => {
     const goneId = topicIds.get(topic);
     if (goneId === undefined) return false;
-    // The name may belong to a new topic with another id. Older commits have no topic id.
+    // Compares topic ids, because the name may now belong to a new topic. Older commits have no topic id.
     return value.topicId === ZERO_UUID || goneId === ZERO_UUID || value.topicId === goneId;
   };
   const inFlight = recordsInFlight(shard);
@@ -166,7 +168,7 @@ interface Removal {
   readonly inFlight?: ReadonlyMap<string, readonly GroupRecord[]>;
 }
 
-/** Removes the offsets of a group that are committed, pending or in flight: one record for each partition. */
+/** Builds one tombstone per partition for a group's offsets, whether they are committed, pending or in flight. */
 function offsetTombstones(
   shard: GroupShardState,
   groupId: string,

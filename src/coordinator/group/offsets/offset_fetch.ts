@@ -1,7 +1,7 @@
 /**
- * OffsetFetch: the offsets of a group that are committed in the log. KIP-447: with requireStable, a member that takes
- * over a partition waits until the transactions with its offset have ended. KIP-709: a request about several groups is
- * one event for each of them.
+ * OffsetFetch: returns the offsets of a group that are committed in the log. KIP-447: with requireStable, a member that
+ * takes over a partition waits until all transactions that contain an offset for it have ended. KIP-709: a request for
+ * several groups becomes one event per group.
  */
 
 import { eachOnce } from "../../../core/collections/lists.ts";
@@ -21,8 +21,8 @@ export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offset
   if (errorCode !== ErrorCode.NONE) return shard.reply(token, fetchError(group, errorCode));
   const waits = requireStable && shard.mayHaveAppends(group.groupId);
   if (!waits) return shard.reply(token, fetchOffsets(shard, event));
-  // A stable response includes the commits that are in flight. Consumers older than 3.9 do not retry after a timeout
-  // error, but all consumers look for the coordinator again.
+  // Waits for in-flight commits, because a stable response must include them. A failure makes the consumer look up the
+  // coordinator again. All consumers can do that, but consumers older than 3.9 do not retry after a timeout error.
   shard.afterInFlight((errorCode) => {
     const isKnown = errorCode === ErrorCode.NONE;
     shard.reply(
@@ -72,7 +72,10 @@ function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: Off
   return current === undefined || value?.topicId === ZERO_UUID || value?.topicId === current;
 }
 
-/** Removes repeated topics that have offsets: the stored metadata may be much longer than the request for it. */
+/**
+ * Removes duplicates of topics that have offsets. Their stored metadata could otherwise make the response much larger
+ * than the request.
+ */
 function distinct(topics: readonly RequestedTopic[], offsets: GroupOffsets): readonly RequestedTopic[] {
   const stored = topics.filter(({ name }) => offsets.has(name));
   const asked = new Set(eachOnce(stored, ({ name, partitionIndexes }) => `${name}/${partitionIndexes}`));

@@ -1,6 +1,6 @@
 /**
- * The committed offsets of all groups of a shard, of any group type. It holds only offsets that are committed in the
- * log; the others are in the in-flight appends.
+ * The committed offsets of all groups of a shard, of any group type. Offsets that are not yet committed in the log are
+ * kept in the in-flight appends instead.
  */
 
 import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/offsets.ts";

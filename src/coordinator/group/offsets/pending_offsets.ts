@@ -1,6 +1,6 @@
 /**
  * Offsets committed in transactions that are still open (KIP-98). They take effect when the marker arrives, or never.
- * Of two offsets for a partition, the later one in the log wins, whichever took effect first.
+ * If a partition has two offsets, the later one in the log wins, no matter which one took effect first.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -49,7 +49,7 @@ export class PendingOffsets {
     }
   }
 
-  /** Notes an offset of a transaction; a later one of the same transaction replaces it. */
+  /** Records a pending offset. A later offset for the same partition in the same transaction replaces it. */
   add(producerId: Long, key: OffsetCommitKey, value: OffsetCommitValue): void {
     const name = nameOf(key.topic, key.partition);
     const ofProducer = entryOf(this.#byProducer, producerId);
@@ -60,7 +60,10 @@ export class PendingOffsets {
     ofGroup.set(name, [...others, pending]);
   }
 
-  /** An offset has taken effect outside a transaction, so no earlier offset in the log may take effect any more. */
+  /**
+   * Called when an offset takes effect outside a transaction. Pending offsets that are earlier in the log can then no
+   * longer take effect.
+   */
   supersede(key: OffsetCommitKey, before = Infinity): void {
     for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {
       if (pending.order < before) pending.value = null;

@@ -1,7 +1,8 @@
 /**
- * Expires offsets (`offsets.retention.minutes`, KIP-211). In a group without members, retention counts from when the
- * last member left. In a simple group, it counts from each commit. In a stable consumer group, it counts from each
- * commit to a topic that no member subscribes to any more. A group without members is deleted with its last offset.
+ * Expires offsets (`offsets.retention.minutes`, KIP-211). In a group without members, retention starts when the last
+ * member leaves. In a simple group, it starts at each commit. In a stable consumer group, it also starts at each
+ * commit, but applies only to topics that no member subscribes to any more. A group without members is deleted together
+ * with its last offset.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
@@ -15,7 +16,7 @@ import type { GroupRecord } from "../types.ts";
 const SLICE = 10_000;
 const NEXT_SLICE_MS = 1;
 
-/** Looks at the next groups of a sweep, and arms the next slice or the next sweep. */
+/** Checks the next groups of a retention sweep. Then schedules the next slice of this sweep, or the next sweep. */
 export function onRetentionDeadline(shard: GroupShardState): void {
   shard.sweep ??= shard.groups.values();
   let budget = SLICE;
@@ -33,7 +34,7 @@ export function onRetentionDeadline(shard: GroupShardState): void {
 
 /** Removes the expired offsets of a group, or the whole group; returns the number of offsets checked. */
 function expireOffsets(shard: GroupShardState, group: Group): number {
-  // The next sweep looks at a group that is being written.
+  // Skips a group that is being written. The next sweep checks it again.
   const startMs = shard.isWriting(group.groupId) ? null : group.retentionStart();
   if (startMs === null) return 0;
   const tombstones: GroupRecord[] = [];

@@ -92,7 +92,10 @@ function give(share: Share, slot: Slot): void {
   slot.holders++;
 }
 
-/** All members with room have `slot` already: a full member takes it, and passes another partition to `open`. */
+/**
+ * Used when every member with room already has `slot`. A full member takes `slot` and passes one of its other
+ * partitions to `open`.
+ */
 function swap(shares: readonly Share[], open: Share, slot: Slot): void {
   const full = shares.find(({ slots }) => !slots.has(slot))!;
   const passed = [...full.slots].find((other) => !open.slots.has(other))!;

@@ -99,7 +99,8 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
     const value = { memberEpoch, previousMemberEpoch, state: 0, assignedPartitions: listOf(assigned) };
     records.push({ type: "shareCurrent", key, value });
   }
-  // Kafka does not repeat an assignment whose response was lost; the member would keep its old partitions.
+  // Sends the assignment again if the last response was lost. Kafka does not, so there the member would keep its old
+  // partitions.
   const isTold = isChanged || request.memberEpoch !== before.epoch || request.subscribedTopicNames !== null;
   const response: ShareHeartbeatResponse = {
     ...{ errorCode: ErrorCode.NONE, memberId, memberEpoch },
@@ -113,7 +114,7 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
   writeChange(shard, groupId, { records, busy: plan.initialize?.partitions ?? [], onSettled });
 }
 
-/** The member, updated from its heartbeat; the same object when nothing is new. */
+/** Returns the member updated from its heartbeat, or the same object if nothing has changed. */
 function updatedFrom(
   member: ShareMember,
   { request, context: { clientId, clientHost } }: Heartbeat,
@@ -213,7 +214,7 @@ function remove(shard: GroupShardState, group: ShareGroup, memberId: string, onS
   shard.write(groupId, records, onSettled);
 }
 
-/** Starts the session of a member that is in the log, or ends the session of a removed member. */
+/** Starts the session timeout of a stored member, or cancels it for a removed member. */
 export function watchShareMember(shard: GroupShardState, group: ShareGroup, memberId: string): void {
   let session = group.sessions.get(memberId);
   if (!group.members.has(memberId)) {
@@ -226,7 +227,7 @@ export function watchShareMember(shard: GroupShardState, group: ShareGroup, memb
 }
 
 export function onShareSessionDeadline(shard: GroupShardState, group: ShareGroup, memberId: string): void {
-  // The deadline is disarmed when the member is removed, unless the log rejects the removal.
+  // Arms the deadline again, in case the log rejects the removal. A successful removal disarms it.
   shard.armIn(group.sessions.get(memberId)!, RETRY_MS);
   if (!shard.isWriting(group.groupId) && shard.topics !== null) remove(shard, group, memberId, () => {});
 }

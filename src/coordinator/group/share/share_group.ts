@@ -1,7 +1,7 @@
 /**
  * A share group (KIP-932): its members, their assignments, and the partitions for which the share coordinator has a
- * state. Several members may share a partition, so no member waits for another to give one up. All of this state is
- * built from committed records of `__consumer_offsets`.
+ * state. Several members may share a partition, so no member waits for another member to revoke a partition. All of
+ * this state is built from committed records of `__consumer_offsets`.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -56,7 +56,9 @@ export class ShareGroup implements Group {
   readonly targets = new Map<string, Assignment>();
   /** Null until the group has had a topic. */
   partitions: StatePartitions | null = null;
-  /** The topics for which a heartbeat last found nothing to do for the group; null after any change. */
+  /**
+   * The topics image for which a heartbeat last found that the group needs no change. Reset to null after any change.
+   */
   settledTopics: TopicsImage | null = null;
   /** The topics whose state the driver is changing, each with a deadline on the monotonic clock. */
   readonly busyUntilMs = new Map<Uuid, number>();
@@ -71,7 +73,10 @@ export class ShareGroup implements Group {
     return this.members.size === 0 ? "Empty" : "Stable";
   }
 
-  /** The topics that have or may have a state in the share coordinator. The state of deleted topics is gone. */
+  /**
+   * The topics that have, or may have, a state in the share coordinator. Deleted topics are left out, because their
+   * state is gone.
+   */
   stateTopics(topics: TopicsImage | null): Uuid[] {
     if (this.partitions === null) return [];
     const { initializing, initialized, deleting } = this.partitions;

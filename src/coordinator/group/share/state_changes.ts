@@ -72,7 +72,10 @@ export function stepShareState(
   });
 }
 
-/** Writes the records of a step, if there are any. Other changes of the busy topics wait for the driver's result. */
+/**
+ * Writes the records of a step, if there are any. Further changes to the `busy` topics wait until the driver reports
+ * its result.
+ */
 export function writeChange(
   shard: GroupShardState,
   groupId: string,
@@ -155,8 +158,8 @@ function startDeleting(group: ShareGroup, partitions: readonly StatePartition[],
 }
 
 /**
- * The lists after the share coordinator has responded. A topic with a failed partition stays listed as a whole, so that
- * the next attempt does not mistake that partition for a newly added one.
+ * Updates the partition lists after the share coordinator has responded. If one partition has failed, its whole topic
+ * stays listed. Otherwise the next attempt would mistake that partition for a newly added one.
  */
 function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
   const { initializing, initialized, deleting } = before;

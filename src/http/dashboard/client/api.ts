@@ -13,12 +13,12 @@ class ApiError extends Error {
   }
 }
 
-/** The path segments of an address, each escaped; {@link here} makes it one for the browser. */
+/** Builds a path from segments, escaping each one. {@link here} turns the path into a URL for the browser. */
 export function path(...segments: readonly (string | number)[]): string {
   return segments.map((segment) => `/${encodeURIComponent(segment)}`).join("");
 }
 
-/** A URL of this node as the page reaches it: a proxy may have added a prefix to all paths. */
+/** Turns a path of this node into a URL relative to the page, because a proxy may have added a prefix to all paths. */
 export function here(address: string): string {
   return `.${address}`;
 }

@@ -37,7 +37,7 @@ export function rate(value: number | null | undefined): string {
   return text === UNKNOWN ? text : `${text}/s`;
 }
 
-/** Units from a minute on, in milliseconds, each with the smaller unit that is shown beside it. */
+/** The units of one minute and longer, in milliseconds. Each has the smaller unit that is shown next to it. */
 const longUnits = [
   { name: "d", ms: 86_400_000, rest: { name: "h", ms: 3_600_000 } },
   { name: "h", ms: 3_600_000, rest: { name: "min", ms: 60_000 } },
@@ -67,9 +67,9 @@ function digitsBehindMs(value: number | bigint): number {
 }
 
 /**
- * A record's time, `2026-11-20 14:03:07.123`, in the user's time zone. Shows more digits if the value is clearly in
- * microseconds or nanoseconds (as milliseconds it would be tens of thousands of years ahead). Shows the plain number if
- * it is not a time.
+ * Formats a record's timestamp as `2026-11-20 14:03:07.123`, in the user's time zone. A value that would be tens of
+ * thousands of years ahead in milliseconds is read as microseconds or nanoseconds, and shown with more digits. A value
+ * that is not a time is shown as a plain number.
  */
 export function timestamp(value: number | bigint | null | undefined): string {
   if (value === null || value === undefined || value < 0) return UNKNOWN;

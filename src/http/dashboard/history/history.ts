@@ -1,7 +1,7 @@
 /**
- * The rates of the last hour. A node records them for pages that are opened later, and the page continues them. Rates
- * of records come from the change of offsets between two pulses, so they cover the whole cluster, whichever broker
- * serves the page.
+ * The rates of the last hour. A node records them for pages that are opened later, and an open page adds its own
+ * samples. Record rates are computed from the change of offsets between two pulses. So they cover the whole cluster, no
+ * matter which broker serves the page.
  */
 
 import { totalLag } from "../../../core/lag.ts";
@@ -71,7 +71,7 @@ export class History {
     if (ends.size > 0) this.#written.add(pulse.offsetsAtMs, ends);
     if (pulse.groups === null) this.#keep("lag:", sample);
     else this.#read.add(pulse.atMs, readsOf(pulse.groups));
-    // One sample gives no rate yet; the recorded line continues.
+    // A rate needs two samples. Until there are two, the line continues with its recorded value.
     if (ends.size > 0 && this.#written.rates.size === 0) this.#keep("in", sample);
     if (ends.size > 0 && this.#read.rates.size === 0) this.#keep("out", sample);
     const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
@@ -108,7 +108,10 @@ export class History {
     this.#read.reset();
   }
 
-  /** The pause between samples that counts as a gap: recorded samples are further apart than the page's own. */
+  /**
+   * The interval between samples above which there is a gap. It varies, because recorded samples are further apart than
+   * the page's own samples.
+   */
   get #maxGapMs(): number {
     const [before, last] = this.times.slice(-2);
     const usualMs = last === undefined ? 0 : (last - before!) * 1_500;
@@ -152,7 +155,8 @@ export class History {
   }
 
   /**
-   * Drops the sample that has just become old if it is close to the previous sample. A sample that marks a gap stays.
+   * Thins out old data: drops the sample that has just become old if it is close to the previous sample. A sample that
+   * marks a gap is kept.
    */
   #thin(oldSeconds: number): void {
     const old = this.times.findLastIndex((time) => time <= oldSeconds);
@@ -168,7 +172,7 @@ export class History {
   }
 }
 
-/** Whether a series is the rate of a single partition: of those only the newest value is shown. */
+/** Whether a series is the rate of a single partition. Only the newest value of such a series is shown. */
 function isOfPartition(name: string): boolean {
   return name.startsWith("in:") && name.includes("/");
 }

@@ -24,7 +24,7 @@ export class Speed {
     return this.#rates;
   }
 
-  /** Adds the values of all counters at one time. New counters, and those that went back, have rate 0. */
+  /** Adds the values of all counters at one point in time. A counter that is new or has decreased gets the rate 0. */
   add(atMs: number, positions: ReadonlyMap<string, number>): void {
     const last = this.#last;
     if (last !== null && atMs <= last.atMs) return;

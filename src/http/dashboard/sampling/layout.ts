@@ -16,7 +16,10 @@ import {
 import type { HttpContext } from "../../context.ts";
 import type { BrokerLayout, Layout, TopicLayout } from "../picture.ts";
 
-/** The most partitions in a layout. A node has less time for them than `sluice dashboard`. */
+/**
+ * The maximum number of partitions in a layout. It is lower on a node, which has less time for this work than `sluice
+ * dashboard`.
+ */
 const MAX_PARTITIONS = { node: 5_000, remote: 50_000 };
 
 const isInternal = (name: string) => name.startsWith("__");
@@ -42,7 +45,7 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
 /** The layout of any cluster, over Kafka's protocol. */
 export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "version">> {
   const all = await listTopics(cluster);
-  // The minimum only matters where replicas are out of sync.
+  // The minimum ISR size matters only for topics with out-of-sync replicas.
   const incomplete = all.filter(({ partitions }) => partitions.some(isUnderReplicated)).map(({ name }) =>
     name
   );

@@ -22,7 +22,7 @@ export class Part<T> {
   #refreshing: Promise<void> | null = null;
   #refreshedMs = -Infinity;
 
-  /** `load` is called when it is due, and never while its last call runs. */
+  /** `load` is called when a refresh is due, but never while its previous call is still running. */
   constructor(clock: Clock, pace: Pace<T>, load: () => Promise<T>) {
     this.#clock = clock;
     this.#pace = pace;
@@ -39,7 +39,7 @@ export class Part<T> {
     return this.#isFailing;
   }
 
-  /** The value, when it has not been taken yet. */
+  /** Returns the value if it is new since the last call; otherwise null. */
   takeNew(): T | null {
     if (!this.#isNew) return null;
     this.#isNew = false;

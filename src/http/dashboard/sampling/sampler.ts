@@ -1,6 +1,6 @@
 /**
- * Refreshes the dashboard's data while a page is open. Each part has its own interval and waits for no other; a part
- * whose broker hangs keeps its last value.
+ * Refreshes the dashboard's data while a page is open. Each part has its own interval and does not wait for the other
+ * parts. If a broker hangs, the affected part keeps its last value.
  */
 
 import { openTransactions } from "../../../admin/open_transactions.ts";
@@ -43,10 +43,10 @@ const STARTS_EVERY = 10;
 /** How long a pulse waits for parts that are being refreshed, in milliseconds. */
 const WAIT_MS = 250;
 
-/** A node is near its brokers, and one that hangs must not delay the page. */
+/** Short timeouts: a node is close to its brokers, and a broker that hangs must not delay the page. */
 const NODE_TIMEOUTS = { requestTimeoutMs: 2_000, connectTimeoutMs: 1_000 };
 
-/** The state of the cluster at one time. `layout` is null when it has not changed since the last one. */
+/** The state of the cluster at one time. `layout` is null if it has not changed since the previous sample. */
 export interface ClusterSample {
   readonly layout: Layout | null;
   readonly pulse: Pulse;
@@ -130,7 +130,7 @@ export class Sampler {
     return this.#layout;
   }
 
-  /** The last groups, storage and transactions, whether or not a pulse has contained them. */
+  /** The latest groups, storage and transactions, even if no pulse has included them yet. */
   get known(): Pick<Pulse, "groups" | "storage" | "transactions"> {
     return {
       groups: this.#groups.value,

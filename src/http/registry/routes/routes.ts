@@ -11,7 +11,7 @@ export type Answer = (request: RegistryRequest) => unknown;
 
 interface RegistryRoute {
   readonly method: string;
-  /** The parts of its path; those in braces have a name. */
+  /** The segments of the route's path. Segments in braces are named parameters. */
   readonly parts: readonly string[];
   readonly answer: Answer;
 }

@@ -21,8 +21,8 @@ import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "../sche
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
 /**
- * The versions with this id in the subject's context, provided that one of them belongs to the subject. A subject
- * without a context is searched in all contexts.
+ * The versions with this id in the subject's context, provided that one of them belongs to the subject. If the subject
+ * has no context, all contexts are searched.
  */
 function versionsWith(state: RegistryState, id: number, subject: string): readonly StoredSchema[] {
   const { context, name } = parseSubject(subject);
@@ -44,13 +44,14 @@ async function byId(
   const seen = (versions: readonly StoredSchema[]) =>
     versions.filter((one) => maySee(request.sender, one.subject));
   const seenIn = (state: RegistryState) => seen(versionsWith(state, id, state.behind(subject)));
-  // Ids never change their schema, so only unknown ids are requested from a broker.
+  // The schema of an id never changes, so known ids come from the cache. Only unknown ids are requested from a broker.
   const known = isFixed ? seenIn(request.registry.known.state) : [];
   if (known.length > 0) return known;
   const { state } = await request.registry.newest();
   const found = seenIn(state);
   if (found.length > 0) return found;
-  // Some clients name a subject that is only similar to the intended one.
+  // Falls back to other subjects with this id, because some clients send a subject name that is only similar to the
+  // right one.
   const others = contextOf(subject) === DEFAULT_CONTEXT ? seen(state.byId(id)) : [];
   if (others.length === 0) throw refusals.noSchema(id);
   return others;

@@ -40,8 +40,8 @@ export function pageOf<T>(request: RegistryRequest, all: readonly T[]): readonly
 }
 
 /**
- * The `subjects` that match the request's prefix and that the sender may see. A prefix without a context means the
- * default context; `otherwise` is the prefix when the request has none.
+ * The `subjects` that match the request's prefix and that the sender may see. A prefix without a context refers to the
+ * default context. `otherwise` is used if the request has no prefix.
  */
 export function matchingSubjects(
   { query, sender }: RegistryRequest,
@@ -57,7 +57,7 @@ export function matchingSubjects(
   });
 }
 
-/** A subject without a context is also searched in the other contexts when the default context does not have it. */
+/** A subject without a context is looked up in the default context first, and then in the other contexts. */
 function everywhere({ contexts }: RegistryState, subject: string): string[] {
   const { context, name } = parseSubject(subject);
   return context === DEFAULT_CONTEXT ? contexts.map((one) => subjectText({ context: one, name })) : [subject];
@@ -115,7 +115,7 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
   const sent = schemaIn(request, subject);
   const { version, isCompleted } = await request.registry.change((basis) => register(sent, basis));
   if (isCompleted) return registeredJson(version, request);
-  // Without the schema text in the response, serialisers keep using the text that they sent, which may be in another
+  // The response omits the schema text, so that serialisers keep using the text that they sent, which may be in another
   // format.
   return request.isTolerant
     ? { id: version.id, version: version.version, guid: guidOf(version) }

@@ -17,7 +17,7 @@ const SLOW_MS = 1_000;
 /** The interval of the check for slow senders, in milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
 
-/** Texts up to this length are parsed at once, as most bodies are: about a millisecond's work. */
+/** Texts up to this length are parsed in one step, which takes about a millisecond. Most bodies are this short. */
 const SHORT_LENGTH = 65_536;
 
 /** The media type of a request without its parameters, in lower case. */
@@ -104,7 +104,10 @@ export class BodyReader {
     if (this.#waiting.delete(one)) this.#parts.load.awaitedBodies--;
   }
 
-  /** Rejects the body that has been arriving for longest. Throws a {@link Problem} when it is not slow. */
+  /**
+   * Frees a slot by rejecting the body that has been arriving for the longest time. Throws a {@link Problem} if even
+   * that body is not slow.
+   */
   #makePlace(places: number): void {
     const [oldest] = this.#waiting;
     const problem = new Problem(503, `${places} bodies are being received; http.max.requests allows no more`);
@@ -143,7 +146,7 @@ export class BodyReader {
 
 type Bytes = ArrayBuffer | Uint8Array;
 
-/** The charset of the request's body; null when none is given, or the one that JSON always has. */
+/** The charset of the request's body; null if none is given or if it is UTF-8, the charset of JSON. */
 function charsetOf(request: Request): string | null {
   const type = request.headers.get("content-type");
   const named = type === null ? undefined : /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1];

@@ -49,7 +49,9 @@ const instanceId = optional(
   nullable(string({ description: "The name of a static member (KIP-345).", minLength: 1, maxLength: 249 })),
 );
 
-/** A name that the member chooses itself, so that it need not remember the response to its registration. */
+/**
+ * A name that the member chooses itself. With it, the member does not have to store the response to its registration.
+ */
 const consumerId = optional(string({
   description: "A name of the member's own choice; with it neither memberId nor generationId is needed.",
   minLength: 1,
@@ -114,7 +116,8 @@ export const registerMemberRoute = route({
     for (const topic of body.topics ?? []) sender.demand(TopicRight.DESCRIBE, topic);
     const known = seats.find(group, body.consumerId);
     const seat = await joining(group, async (cluster) => {
-      // This call fails quickly when there is no coordinator; the members' own requests get more time.
+      // Describes the group first, because this call fails quickly when there is no coordinator. The members' own
+      // requests have longer timeouts.
       await new GroupAdmin(cluster, group).describe();
       return await joinOnce(cluster, {
         ...defaultMembershipOptions,

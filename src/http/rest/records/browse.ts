@@ -1,4 +1,4 @@
-/** `GET /topics/{topic}/records`: one step of a search, and the continuation for the next. */
+/** `GET /topics/{topic}/records`: runs one step of a search, and returns the continuation for the next step. */
 
 import { positionOr, topicName } from "../../../admin/fields.ts";
 import { type ScanRange, SEARCH_ORDERS, searchRanges, SearchStep } from "../../../admin/records/search.ts";

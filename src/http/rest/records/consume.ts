@@ -137,7 +137,8 @@ async function take(
   let bytes = 0;
   const isFull = () => taken.records.length >= wish.limit || bytes >= MAX_ANSWER_BYTES || wish.view.isFull;
   while (taken.nextOffset < endOffset && !isFull()) {
-    // The broker may be this node: without a yield, all work since the request arrived would be one turn.
+    // Yields first. The broker may be this node, and then all work since the request arrived would run in one event
+    // loop turn.
     await rest.http.timers.yield();
     const { sizeBytes, isEmpty } = await takeOnce(rest.reading, place, taken, { ...wish, maxWaitMs: 0 });
     if (isEmpty) break;

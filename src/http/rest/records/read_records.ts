@@ -58,7 +58,10 @@ export function recordsOf(
   return writerFor(given, to)?.then(make) ?? make(AS_SENT);
 }
 
-/** Records sent over HTTP are written by this node, but programs run with the permissions of their sender. */
+/**
+ * Rejects records for the programs topic. Programs run with the permissions of their sender, but this node writes HTTP
+ * records as its own principal.
+ */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;
   throw new Problem(403, `topic "${topic}" cannot be written over HTTP; use "sluice stream deploy"`);
@@ -99,7 +102,7 @@ export async function recordsOfLines(text: string, to: Destination): Promise<Sen
 
 interface Line {
   readonly text: string;
-  /** Its place in the body, from 1. */
+  /** The record's position in the body, starting at 1. */
   readonly number: number;
 }
 

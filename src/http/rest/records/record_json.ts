@@ -31,7 +31,10 @@ const base64 = (what: string) =>
 const bytesNote =
   "A string stands for its UTF-8 bytes, null for none, any other JSON value for its JSON text.";
 
-/** Fields of a record that was read. Accepting them lets the record be sent again unchanged. */
+/**
+ * Marks fields that only responses contain. Requests accept them, so that a record that was read can be sent again
+ * unchanged.
+ */
 const READ_ONLY = "Part of records that were read; not used.";
 
 const MAX_HEADERS = 1_000;
@@ -152,7 +155,10 @@ export const storedRecord = named(
 /** A stored record as JSON. */
 export type RecordJson = Infer<typeof storedRecord>;
 
-/** A record without its decoded parts, for `jsonPieceSteps`. It keeps views of long keys and values. */
+/**
+ * Converts a record, without its decoded parts, for `jsonPieceSteps`. Long keys and values are kept as views, not
+ * copied.
+ */
 export function recordJson(record: FetchedRecord, place: TopicPartition, format: ValueFormat): RecordJson {
   const { offset, timestamp, key, value, headers } = record;
   return recordFields({ offset, timestamp, key, value, headers }, place, {

@@ -1,6 +1,6 @@
 /**
- * Converts records for one request: in the requested format, and decoded by schemas where the sender may describe
- * their subjects.
+ * Converts records into the format that one request specifies. Records are decoded with their schemas if the sender may
+ * describe the schemas' subjects.
  */
 
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
@@ -27,10 +27,13 @@ import { type RecordJson, recordJson } from "./record_json.ts";
 /** How long records wait for their schemas, in milliseconds. */
 const TIMEOUT_MS = 2_000;
 /**
- * The maximum characters of decoded records in one response, because a few bytes can decode to very many characters.
+ * The maximum length of the decoded records in one response, in characters. A few bytes can decode to very many
+ * characters.
  */
 const MAX_DECODED_LENGTH = 4_194_304;
-/** The maximum bytes of keys and values in one response; compression may have made them small in the log. */
+/**
+ * The maximum bytes of keys and values in one response. They may be much larger than their compressed size in the log.
+ */
 const MAX_STORED_BYTES = 16_777_216;
 /** The largest JSON of one key or value. */
 const MAX_JSON_BYTES = 16_777_216;
@@ -85,7 +88,7 @@ export class RecordView {
     this.#decodedLength = this.#storedBytes = 0;
   }
 
-  /** Calls `visit` for each record while it returns true. `what` is the name of the work in metrics. */
+  /** Calls `visit` for each record until `visit` returns false. `what` is the name of the work in metrics. */
   async forEach(
     fetched: FetchedRecords,
     visit: (record: ReadableRecord) => boolean,
@@ -97,7 +100,8 @@ export class RecordView {
     }
     await readable.forEach(fetched, (record) => {
       const goesOn = visit(record);
-      // The next record may take as long.
+      // Ends the response after a record that reached the decoding limit, because the next record may take just as
+      // long.
       if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
       return goesOn;
     }, {
@@ -126,7 +130,10 @@ export class RecordView {
     };
   }
 
-  /** The schema as a version of the topic's own subject, or else of another one that the sender may see. */
+  /**
+   * Describes the schema as a version of the topic's own subject. Falls back to another subject that the sender may
+   * see.
+   */
   #schemaJson(found: FoundSchema, topic: string, part: RecordPart) {
     const versions = this.#versionsOf(found);
     const isOwn = ({ subject }: { readonly subject: string }) =>

@@ -1,7 +1,7 @@
 /**
  * `GET /topics/{topic}/stream`: new records as server-sent events. A slow reader slows the fetching; the stream ends
- * when the reader disconnects. The last event of each fetched part has an id with the next offsets of all partitions,
- * which browsers send when they reconnect.
+ * when the reader disconnects. The last event of each fetched part has an id that holds the next offsets of all
+ * partitions. Browsers send this id when they reconnect.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -29,7 +29,7 @@ import { recordFilter, searchParams } from "../../../admin/records/search_terms.
 
 /** The interval of keep-alive events in a stream without records, in milliseconds. */
 const HEARTBEAT_MS = 15_000;
-/** The most fetched records in memory for one stream, in bytes. */
+/** The maximum bytes of fetched records that one stream keeps in memory. */
 const MAX_BUFFERED_BYTES = 524_288;
 const PIECE_BYTES = 131_072;
 /** How long brokers may be out of reach before a stream ends, in milliseconds. */
@@ -116,7 +116,10 @@ async function startOffsets(
   return offsets;
 }
 
-/** Reads an event id: `PARTITION-OFFSET` separated by commas. Partitions that it does not name are left out. */
+/**
+ * Parses an event id: `PARTITION-OFFSET` pairs separated by commas. The result has only the partitions that the id
+ * names.
+ */
 export function offsetsOfId(id: string): Map<number, number> {
   const found = new Map<number, number>();
   for (const part of id.split(",")) {
@@ -133,7 +136,7 @@ export function idOfOffsets(offsets: ReadonlyMap<number, number>): string {
 export interface StreamOptions {
   readonly topic: string;
   readonly offsets: Map<number, number>;
-  /** Whether all partitions of the topic are followed, also those that it gets later. */
+  /** Whether the stream follows all partitions of the topic, including partitions that are added later. */
   readonly isWhole: boolean;
   readonly accepts: Filter["matches"];
   readonly view: RecordView;
@@ -193,7 +196,7 @@ export class RecordStream {
         const chunk = this.#chunks?.next().value;
         if (chunk !== undefined) {
           controller.enqueue(chunk);
-          // A fast reader would otherwise monopolize the thread during a large record.
+          // Yields after a full chunk. Otherwise a fast reader would block the thread for the whole of a large record.
           return chunk.length < CHUNK_BYTES ? undefined : await this.#rest.http.timers.yield();
         }
         this.#chunks = null;
@@ -235,7 +238,7 @@ export class RecordStream {
   #startHeartbeats(controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): void {
     this.#heartbeat = this.#rest.http.timers.after(HEARTBEAT_MS, () => {
       if (this.#ended) return;
-      // A reader that does not read needs no more of them.
+      // Sends no further heartbeats to a reader that has stopped reading.
       const { offsets, isWhole } = this.#options;
       if (this.#chunks === null && (controller.desiredSize ?? 0) > 0) {
         controller.enqueue(encodeUtf8(`: still here\nid: ${idOfOffsets(offsets)}\n\n`));

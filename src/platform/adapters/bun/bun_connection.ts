@@ -1,4 +1,7 @@
-/** A connection over a socket of Bun, which pushes received data: a limited amount is buffered until it is read. */
+/**
+ * A connection over a Bun socket. Bun pushes received data, so the connection buffers a limited amount until it is
+ * read.
+ */
 
 import { assert } from "../../../core/assert.ts";
 import { Deque } from "../../../core/collections/deque.ts";
@@ -118,12 +121,15 @@ export class BunConnection implements Connection {
     }
   }
 
-  /** Whether the next data can be read directly from the system, because Bun's data is all read. */
+  /**
+   * Whether all data that Bun has delivered is consumed, so that the next data can be read directly from the operating
+   * system.
+   */
   protected get isReadUp(): boolean {
     return this.#unreadBytes === 0 && this.#state === "open";
   }
 
-  /** Whether the stream has ended. Throws when the peer did not end it regularly. */
+  /** Whether the stream has ended. Throws if the peer did not close it cleanly. */
   #hasEnded(): boolean {
     if (this.#state === "ended") return true;
     if (this.#state !== "open") throw this.error("read from");

@@ -41,7 +41,10 @@ const handler: BunSocketHandler<TcpData> = {
   connectError() {},
 };
 
-/** For a socket that speaks TLS as soon as it is open. Without `data`, Bun makes no copy of the encrypted bytes. */
+/**
+ * The handlers for a socket that switches to TLS as soon as it is open. There is no `data` handler, so Bun does not
+ * copy the encrypted bytes.
+ */
 function carrier(onOpen: BunSocketHandler<null>["open"]): BunSocketHandler<null> {
   return {
     binaryType: "uint8array",

@@ -1,4 +1,7 @@
-/** The used part of Bun's socket API; its official types are in a package that is not needed otherwise. */
+/**
+ * Types for the part of Bun's socket API that is used here. The official types would add a package that nothing else
+ * needs.
+ */
 
 /** A TCP socket of Bun. */
 export interface BunSocket<Data> {
@@ -20,7 +23,7 @@ export interface BunSocket<Data> {
   resume(): void;
   setNoDelay(enable: boolean): void;
   setKeepAlive(enable: boolean): void;
-  /** Switches to TLS, over a new socket; this one only reports that it is closed. */
+  /** Switches to TLS, which uses a new socket object. The old socket then reports only its close. */
   upgradeTLS<Secure>(options: BunTlsOptions<Secure>): unknown;
 }
 
@@ -60,7 +63,7 @@ export interface BunSocketHandler<Data> {
   data?(socket: BunSocket<Data>, bytes: Uint8Array<ArrayBuffer>): void;
   /** There is room to write again. */
   drain(socket: BunSocket<Data>): void;
-  /** The peer ended its direction. */
+  /** Called when the peer has closed its sending side. */
   end(socket: BunSocket<Data>): void;
   close(socket: BunSocket<Data>, error?: Error): void;
   error(socket: BunSocket<Data>, error: Error): void;

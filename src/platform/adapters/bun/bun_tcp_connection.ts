@@ -23,8 +23,8 @@ export class BunTcpConnection extends BunConnection {
   #isPaced = false;
 
   /**
-   * Pauses until {@link take}. Bun accepts all waiting connections, sometimes hundreds, in one turn of the event
-   * loop, and would read their data in the next one, while others wait.
+   * Pauses the socket until {@link take}. Bun accepts all pending connections, sometimes hundreds, in one turn of the
+   * event loop. Without the pause it would read all their data in the next turn, and delay other work.
    */
   wait(): void {
     this.socket.pause();
@@ -51,7 +51,7 @@ export class BunTcpConnection extends BunConnection {
     return file.withDescriptor(async (descriptor) => {
       const onPage = this.#isLocal ? withFirstBytes(descriptor, range, before) : before;
       if (onPage === null) throw this.#changed();
-      // Corked, so that the end of the file and the rest arrive together.
+      // Corks the socket, so that the end of the file and the bytes after it arrive together.
       if (!this.writeEnded && behind.length > 0) cork(this.socket.fd, true);
       const sent = this.writeEnded || onPage.length === 0 ? 0 : sendBefore(this.socket.fd, onPage);
       if (sent < onPage.length) {
@@ -90,7 +90,7 @@ export class BunTcpConnection extends BunConnection {
     return sent + wrote;
   }
 
-  /** The file has changed since its length was sent, so nothing valid can follow. */
+  /** The error for a file that changed after its length was sent. The response cannot be completed correctly. */
   #changed(): NetworkError {
     return networkError("write to", this.remote, systemError("ECONNRESET"));
   }
@@ -105,10 +105,10 @@ function readPart(
 }
 
 /**
- * The bytes before a file, plus the file's first bytes up to the next page boundary; null when they cannot be read.
- * Linux sends at most 16 pages of a file at once. Between processes of one machine that is a full segment, if the first
- * page is complete. A smaller segment stalls a reader with room for two, such as Kafka's consumers, for 40 ms: the next
- * segment does not fit, and the system delays reporting that the first was read.
+ * Returns the bytes before a file, plus the file's first bytes up to the next page boundary; null if they cannot be
+ * read. Linux sends at most 16 pages of a file at once. On loopback, these fill a TCP segment only if the first page is
+ * complete. A smaller segment causes a 40 ms stall for a reader whose buffer holds two segments, as in Kafka's
+ * consumers. The next segment does not fit, and the system delays the report that the first segment was read.
  */
 function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {
   const missing = Math.min((PAGE_BYTES - range.position % PAGE_BYTES) % PAGE_BYTES, range.byteLength);

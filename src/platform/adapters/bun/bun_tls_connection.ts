@@ -14,7 +14,7 @@ class BunTlsConnection extends BunConnection {
   constructor(socket: BunSocket<SocketData>) {
     super(socket);
     this.settle();
-    // Awaiting this promise is optional: reads fail as well.
+    // Callers need not await this promise, because a failed handshake also fails the reads.
     this.secured.catch(() => {});
   }
 
@@ -24,7 +24,7 @@ class BunTlsConnection extends BunConnection {
 
   onHandshake(socket: BunTlsSocket<SocketData>, isDone: boolean, error: Error | null): void {
     const isOtherHost = (error as { code?: unknown } | null)?.code === "ERR_TLS_CERT_ALTNAME_INVALID";
-    // Bun always checks the name itself.
+    // Bun always checks the host name itself.
     if (!isDone && !isOtherHost) return this.#agreement.reject(handshakeError(this.remote, error));
     const peer = socket.getPeerCertificate()?.raw ?? null;
     this.#agreement.resolve({

@@ -52,7 +52,7 @@ function start(
     try {
       if (!hasEnded) child.kill(signal);
     } catch {
-      // It ended a moment ago.
+      // The process has just exited.
     }
   };
   const endInput = () => void input.close().catch(() => {});

@@ -1,6 +1,6 @@
 /**
- * Plain HTTP with Deno.serve. On Deno, a small REST produce takes 1.8 times the processor time with our own server,
- * which serves TLS here and everything on the other runtimes.
+ * Plain HTTP with Deno.serve. Our own server would take 1.8 times the processor time for a small REST produce on Deno.
+ * So on Deno it serves only TLS; on the other runtimes it serves everything.
  */
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";
@@ -25,9 +25,7 @@ class DenoHttpServer implements HttpServer {
     return false;
   }
 
-  /**
-   * Deno cannot abort open requests once a server shuts down, because its signal fails then, so they are left alone.
-   */
+  /** Open requests are not aborted, because Deno's abort signal fails once the server is shutting down. */
   stop(graceMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = systemTimers.after(graceMs, resolve);
@@ -56,7 +54,7 @@ class DenoRequestInfo implements HttpRequestInfo {
 /** HTTP as Deno serves it. */
 export const denoHttp: Http = {
   async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
-    // Deno.serve supports neither client certificates nor new certificates.
+    // Deno.serve supports neither client certificates nor reloading certificates, so TLS uses our own server.
     if (tls !== undefined) return await http1(denoNetwork).serve(address, handler, tls);
     try {
       const server = Deno.serve(

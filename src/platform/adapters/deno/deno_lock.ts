@@ -35,6 +35,6 @@ function claim(file: Deno.FsFile, path: string): void {
   try {
     file.writeSync(holderText());
   } catch {
-    // The disk is full. The lock is held even without the text.
+    // The disk is full. The lock is held even though the text could not be written to the lock file.
   }
 }

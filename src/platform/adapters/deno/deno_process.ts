@@ -67,7 +67,7 @@ class DenoOutput implements OutputStream {
     try {
       for (let done = 0; done < bytes.length;) done += this.#stream.writeSync(bytes.subarray(done));
     } catch {
-      // There is no output left for a message.
+      // The error cannot be reported, because standard error is closed.
     }
   }
 }

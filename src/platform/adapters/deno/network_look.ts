@@ -1,8 +1,8 @@
 /**
  * Reports when Deno has polled the network. Deno polls when its event loop is idle, and otherwise only every 61 turns.
- * That happens during long work, and while other threads keep returning results, as when thousands of small files are
- * written. So this module runs through those turns, which takes half a millisecond. A timer takes four times as long
- * and does not help while results keep arriving.
+ * The loop is never idle during long work, or while other threads keep returning results, as when thousands of small
+ * files are written. So this module spins through those turns, which takes half a millisecond. A timer would take four
+ * times as long, and would not help while results keep arriving.
  */
 
 /** After this many turns Deno has certainly polled the network. */

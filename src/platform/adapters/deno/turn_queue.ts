@@ -1,8 +1,8 @@
 /**
- * Schedules the steps of long work, each in a later turn of the event loop, in order of their requests. After some
- * milliseconds the next step waits until the loop has polled the network, however much work there is. Deno polls only
- * every 61 turns as long as each turn requests another one. Bun and Node poll in every turn, but run all requested
- * steps in it.
+ * Schedules the steps of long work in request order, each in a later turn of the event loop. After some milliseconds of
+ * work, the next step waits until the loop has polled the network, however many steps are queued. This is needed
+ * because Deno polls only every 61 turns while each turn schedules another. Bun and Node poll in every turn, but they
+ * run all scheduled steps in one turn.
  */
 
 import { Deque } from "../../../core/collections/deque.ts";
@@ -25,7 +25,7 @@ export class TurnQueue {
   readonly #waiting = new Deque<() => void>();
   /** Short steps, on which other requests wait. */
   readonly #short = new Deque<() => void>();
-  /** The time since which every turn has had a step; null when the last turn had none. */
+  /** The start time of the current series of turns that each ran a step; null if the last turn ran no step. */
   #startMs: number | null = null;
   /** Whether the waiting steps wait for the network. */
   #isResting = false;

@@ -22,7 +22,10 @@ const codeOf: Readonly<Record<string, DiskErrorCode>> = {
   NotADirectory: "not-a-directory",
 };
 
-/** The error of a failed `action` ("open", "write", ...) on `path`; names both and quotes the system's reason. */
+/**
+ * Creates the error for a failed `action` ("open", "write", ...) on `path`. The message has the action, the path and
+ * the system's reason.
+ */
 export function diskError(action: string, path: string, cause: unknown): DiskError {
   if (cause instanceof DiskError) return cause;
   const { code, name } = Object(cause) as { code?: unknown; name?: unknown };

@@ -1,4 +1,4 @@
-/** Directories for data that ends with its broker. */
+/** Temporary directories for data that is deleted when its broker stops. */
 
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
@@ -31,6 +31,6 @@ function removeAbandoned(path: string, disk: Disk): void {
     disk.remove(path);
     lock.release();
   } catch {
-    // A broker uses it, or another process removes it.
+    // A broker is using the directory, or another process is removing it.
   }
 }

@@ -18,8 +18,8 @@ export function opened(path: string, flags: string): Promise<number> {
 }
 
 /**
- * Writes the rest of `bytes` after the first `done`; `bytes` belong at `position`. Resolves with the number of bytes
- * written.
+ * Writes `bytes`, skipping the first `done` bytes. `position` is the file position of the start of `bytes`. Resolves
+ * with the number of bytes written.
  */
 export function writtenTo(
   descriptor: number,

@@ -25,7 +25,9 @@ import { SpareFiles } from "./spare_files.ts";
 /** Takes the lock of a directory; fails with "locked" when another holds it. */
 export type LockDirectory = (path: string) => DirectoryLock;
 
-/** The soft limit of this process, which both runtimes raise as far as they may when they start; 0 if not known. */
+/**
+ * The soft limit of open files for this process; 0 if unknown. Both runtimes raise it as far as they can at startup.
+ */
 function openFilesLimit(): number {
   try {
     const limits = fs.readFileSync("/proc/self/limits", "utf8");
@@ -44,7 +46,7 @@ function bootId(): string | undefined {
   }
 }
 
-/** Makes a directory; false when something has its name or its parent is missing. */
+/** Creates a directory. Returns false if the name already exists or the parent is missing. */
 function isMade(path: string): boolean {
   try {
     fs.mkdirSync(path);
@@ -130,9 +132,9 @@ export class FsDisk implements Disk, FileTools {
   }
 
   /**
-   * Everything runs in other threads. Before rename(2) returns, the system frees the blocks of the replaced file, which
-   * takes up to 25 ms if each block is reported to the device (mount option discard). Creating and closing sometimes
-   * wait for the journal.
+   * All steps run in other threads, because each of them can block. rename(2) frees the blocks of the replaced file
+   * before it returns. That takes up to 25 ms if each block is reported to the device (mount option discard). Creating
+   * and closing a file sometimes wait for the journal.
    */
   async #replaceFile(path: string, bytes: Uint8Array): Promise<void> {
     const temporary = `${path}.tmp`;
@@ -162,7 +164,7 @@ export class FsDisk implements Disk, FileTools {
     try {
       fs.rmSync(path, { force: true });
     } catch {
-      // The first error is more informative.
+      // Ignores this error, because the first error is more informative.
     }
   }
 
@@ -195,7 +197,8 @@ export class FsDisk implements Disk, FileTools {
 
   makeDirectory(path: string): void {
     onDisk("make directory", path, () => {
-      // Creating parents costs the runtimes several calls, and the parents nearly always exist.
+      // Tries a non-recursive mkdir first. The parents nearly always exist, and a recursive mkdir costs several system
+      // calls.
       if (isMade(path)) return;
       if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
         throw new DiskError(
@@ -232,7 +235,7 @@ export class FsDisk implements Disk, FileTools {
   }
 
   async #syncDirectory(path: string): Promise<void> {
-    // Windows cannot open directories as files, and it journals changes to them.
+    // Skips the sync on Windows, which cannot open directories as files and journals directory changes anyway.
     if (process.platform === "win32") return;
     try {
       const descriptor = await opened(path, "r");
@@ -261,8 +264,8 @@ export class FsDisk implements Disk, FileTools {
       await this.#together.flush();
       return true;
     } catch {
-      // The command is missing, or no file descriptor is left to start it. Or a disk has failed, which each file's sync
-      // will report.
+      // The `sync` command is missing, no file descriptor is left to start it, or a disk has failed. The sync of each
+      // file will report a failed disk.
       return false;
     }
   }

@@ -24,18 +24,21 @@ export type IsCached = (descriptor: number, position: number, length: number) =>
 export interface FileTools {
   /** Null when unsupported. */
   readonly isCached: IsCached | null;
-  /** Syncs whole file systems at once, so that the sync of each file is quick. False when not in use, or it failed. */
+  /**
+   * Syncs whole file systems at once, so that the later sync of each file is quick. Returns false if shared syncs are
+   * off or the sync failed.
+   */
   syncShared(): Promise<boolean>;
   /** Whether the data at this path must survive a crash of the machine. */
   mustSync(path: string): boolean;
 }
 
-/** A file descriptor that asynchronous work in other threads may still be using when it is closed. */
+/** An open file. It may be closed while asynchronous work in other threads still uses its descriptor. */
 export class FsFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
   #size: number;
-  /** Whether it is a pipe or terminal, which have no positions. */
+  /** Whether the file is a pipe or a terminal. These cannot be read or written at a position. */
   readonly #isStream: boolean;
   #closed = false;
   /** Asynchronous operations in progress: the descriptor's number must not be reused before they end. */
@@ -100,7 +103,7 @@ export class FsFile implements DiskFile {
     try {
       fs.ftruncateSync(this.#descriptor, this.#size);
     } catch {
-      // The error of the write is more informative, and recovery finds the incomplete part.
+      // Ignores this error. The write's error is more informative, and recovery will find the incomplete data.
     }
   }
 

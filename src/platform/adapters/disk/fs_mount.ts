@@ -20,7 +20,7 @@ export class FsMount implements Mount {
   readonly #answerMs: number;
   readonly #threads = new LimitedRuns(THREADS);
 
-  /** An operation fails after `answerMs`, the wait for its turn included. */
+  /** An operation times out after `answerMs`, including the time that it waits in the queue. */
   constructor(answerMs = ANSWER_MS) {
     this.#answerMs = answerMs;
   }
@@ -98,7 +98,8 @@ export class FsMount implements Mount {
       close: async () => {
         const close = () => this.#run("close", path, () => closed(descriptor), { always: true });
         if (running === null) return await close();
-        // Another file may get the number of a closed descriptor.
+        // Closes only after the running operation ends, because another file may reuse the number of a closed
+        // descriptor.
         void running.then(close, close).catch(() => {});
       },
     };
@@ -137,8 +138,8 @@ export class FsMount implements Mount {
   }
 
   /**
-   * Runs `call` in its turn; with `always`, even if nobody waits for it any more. `undo` reverts a result that arrives
-   * too late.
+   * Queues `call` and runs it in order. With `always`, it runs even if its caller has stopped waiting. `undo` reverts a
+   * result that arrives too late.
    */
   #run<T>(
     action: string,

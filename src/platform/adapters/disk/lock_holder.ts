@@ -1,6 +1,7 @@
 /**
- * The content of a directory's `.lock` file: the process id, only for the error message of the next process. The lock
- * itself is the kernel's (flock), so Deno and Bun exclude each other and a dead process holds no lock.
+ * The content of a directory's `.lock` file: the holder's process id. It is used only in the error message of another
+ * process that wants the lock. The lock itself is the kernel's (flock), so Deno and Bun exclude each other and a dead
+ * process holds no lock.
  */
 
 import process from "node:process";

@@ -8,8 +8,8 @@ import { DiskError } from "../../disk.ts";
 import type { SpareFiles } from "./spare_files.ts";
 
 /**
- * How many small files are written at the same time. With many more, their threads return results faster than the
- * event loop handles them, and other work waits for up to a quarter of a second.
+ * How many small files are written at the same time. With a much higher limit, the threads return results faster than
+ * the event loop handles them, and other work waits for up to a quarter of a second.
  */
 const OPENED_ASIDE = 8;
 
@@ -28,7 +28,7 @@ export class ScarceFiles {
     return () => this.#closers.delete(close);
   }
 
-  /** Runs `task`, which opens a file, and repeats it when other files could be closed. */
+  /** Runs `task`, which opens a file. If the limit of open files is reached, closes other files and retries. */
   open<T>(task: () => T): T {
     while (true) {
       try {
@@ -53,8 +53,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Sets the number of concurrent tasks, for a shutdown. Their files stay open until a sync of the whole file system
-   * has ended, and only tasks that wait at the same time share that sync.
+   * Raises the number of concurrent tasks for a shutdown. Each task keeps its file open until a sync of the whole file
+   * system ends. Only tasks that wait at the same time can share that sync.
    */
   raiseLimit(atOnce: number): void {
     this.#aside.raise(atOnce);

@@ -13,8 +13,8 @@ export class SpareFiles {
   }
 
   /**
-   * Opens missing spare files. Returns a lower bound for the number of open files and connections, because the system
-   * assigns the lowest free number. `mostFiles` is the limit.
+   * Opens missing spare files. Returns a lower bound for the number of open files and connections. The bound comes from
+   * a new descriptor's number, because the system assigns the lowest free number. `mostFiles` is the limit.
    */
   fill(count: number, mostFiles: number): number {
     try {

@@ -1,4 +1,4 @@
-/** Directories below the system's temporary one. */
+/** Directories inside the system's temporary directory. */
 
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";

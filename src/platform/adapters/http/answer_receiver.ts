@@ -19,9 +19,10 @@ import { fetchError } from "../network/network_errors.ts";
 const PRIORITY = 10;
 
 /**
- * Deno holds on to whole responses for a long time, so there they are read in parts; on Bun that takes twice as long.
- * One byte beyond the available space shows that the response is too long. The thread stops writing once it knows that
- * a request is cancelled. It learns that before the next request arrives, which may use the same memory.
+ * On Deno, responses are read in parts, because Deno keeps whole responses in memory for a long time. On Bun, reading
+ * in parts takes twice as long. One byte beyond the available space shows that the response is too long. The thread
+ * stops writing when it receives the cancellation of a request. The cancellation always arrives before the next
+ * request, which may use the same memory.
  */
 const RECEIVE = `
 const fs = require("node:fs");
@@ -49,7 +50,7 @@ const receive = async ({ url, method, headers, memory, position, room }, signal)
     try {
       lowerPriority();
     } catch {
-      // Not every system allows it.
+      // Not every system allows changing the priority.
     }
   }
   const target = new Uint8Array(memory, position, room);
@@ -106,7 +107,8 @@ class AnswerReceiver {
     thread.ref();
     const { buffer: memory, byteOffset: position, length: room } = target;
     const headers = [...request.headers];
-    // Deno is slow to pass a view of memory to a thread, but passes the memory itself at no cost.
+    // Passes the buffer with a position and length instead of a view. Deno passes a view to a thread slowly, but the
+    // buffer itself at no cost.
     thread.postMessage({ id, request: { url, method, headers, memory, position, room } });
     const onAbort = () => {
       thread.postMessage({ id });
@@ -131,7 +133,8 @@ class AnswerReceiver {
     thread.on("message", (outcome: Outcome) => this.#waiting.get(outcome.id)?.resolve(outcome));
     let reason = new Error("the thread that receives responses has exited");
     thread.on("error", (error: Error) => reason = error);
-    // Only after its exit is the thread unable to write, so only now may the next thread get the same memory.
+    // Waits for the exit, because the thread can still write until then. Only afterwards may the next thread get the
+    // same memory.
     thread.on("exit", () => {
       this.#thread = null;
       for (const { reject } of this.#waiting.values()) reject(reason);

@@ -1,6 +1,6 @@
 /**
- * Sends requests with custom keys and trusted certificates, or bypassing the proxy of the environment. `fetch` supports
- * neither on any of the runtimes.
+ * Sends requests that use custom keys and trusted certificates, or that bypass the environment's proxy. `fetch`
+ * supports neither on any of the runtimes.
  */
 
 import { Agent, type IncomingMessage, request as httpRequest } from "node:http";

@@ -1,9 +1,9 @@
-/** Sends HTTPS requests that trust further authorities. Each runtime has its own option for that. */
+/** Sends HTTPS requests that trust additional certificate authorities. Each runtime has its own option for that. */
 
 import { rootCertificates } from "node:tls";
 import { directRequest } from "./direct_request.ts";
 
-/** A client keeps its connections, so there is one for each set of authorities. */
+/** One client is cached for each set of authorities, because a client keeps its connections open. */
 const denoClients = new Map<string, Deno.HttpClient>();
 
 /** `authorities` are certificates in PEM. Follows no redirects. */

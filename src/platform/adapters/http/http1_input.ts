@@ -106,7 +106,7 @@ export class Http1Input {
     }
   }
 
-  /** Moves the unread bytes to the front of the buffer, and enlarges it to a size. */
+  /** Moves the unread bytes to the front of the buffer, and grows the buffer to `bytes` if necessary. */
   #makeRoom(bytes: number): void {
     const waiting = this.#space.subarray(this.#from, this.#to);
     if (bytes > this.#space.length) this.#space = new Uint8Array(bytes);

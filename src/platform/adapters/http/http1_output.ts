@@ -40,7 +40,7 @@ export interface Sending {
   readonly isHead: boolean;
   readonly isHttp10: boolean;
   readonly isKept: boolean;
-  /** Called when the body arrives in parts, with the function that ends it early. */
+  /** Called when the body is streamed. Receives a function that cancels the stream. */
   readonly onStreaming: (cancel: () => void) => void;
   /** Called when bytes were sent. */
   readonly onSent: () => void;
@@ -61,7 +61,7 @@ export async function sendAnswer(
   }
   const reader = body.getReader();
   const first = reader.read();
-  // It may fail while the head is sent.
+  // Avoids an unhandled rejection: the first read may fail while the response head is being sent.
   first.catch(() => {});
   const second = reader.read();
   if (!await isOver(second)) {
@@ -101,7 +101,7 @@ async function sendParts(
       // An empty chunk would end the body.
       if (part.value.length > 0) await connection.write(isHttp10 ? part.value : chunkOf(part.value));
       onSent();
-      // Many large pages at once would otherwise go out in one turn of the loop.
+      // Yields after each part. Otherwise many large pages would be sent in one turn of the event loop.
       await systemTimers.yield();
     }
     if (!isHttp10 && !isCancelled) await connection.write(LAST_CHUNK);

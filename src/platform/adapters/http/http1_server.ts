@@ -1,6 +1,6 @@
 /**
- * An HTTP/1.1 server over a {@link Network}, for every runtime. Bun's own server closes a connection when a second
- * request arrives before the response to the first, which it is already processing.
+ * An HTTP/1.1 server over a {@link Network}, for every runtime. Bun's own server cannot handle pipelining: it closes
+ * the connection if a second request arrives while it is still processing the first.
  */
 
 import { formatAddress } from "../../network/address.ts";
@@ -15,7 +15,10 @@ import { systemClock, systemTimers } from "../system_time.ts";
 /** The idle timeout of a connection, and the interval of the check. */
 const IDLE_MS = 120_000;
 const CHECK_INTERVAL_MS = 10_000;
-/** How long a client may keep sending unread data before the connection is closed, so that it gets its response. */
+/**
+ * How long a client may keep sending unread data before the connection is closed. The delay lets the client receive its
+ * response.
+ */
 const LINGER_MS = 1_000;
 /** How many bytes of later requests are buffered while a response streams. */
 const MAX_AHEAD_BYTES = 65_536;
@@ -26,7 +29,7 @@ const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");
 /** The options of a server's connections. */
 interface Serving {
   readonly handler: HttpHandler;
-  /** The start of URLs. The Host stays in its header, because it may be anything. */
+  /** The prefix of request URLs. The Host header is not used for it, because that header may contain anything. */
   readonly base: string;
   readonly isStopping: () => boolean;
 }
@@ -56,16 +59,16 @@ class ServedConnection {
       await this.#connection.secured;
       while (await this.#answerNext() && !this.#serving.isStopping());
     } catch {
-      // The client has closed the connection, or a response failed: closing the connection is the only way to signal
-      // that.
+      // Either the client closed the connection or a response failed. Closing the connection is the only way to signal
+      // such a failure.
     } finally {
       this.close();
     }
   }
 
   close(): void {
-    // The connection stays in its server's list until its read has failed, and must not be counted as closed again
-    // meanwhile.
+    // Clears `isIdle`, so that the connection is not counted as closed a second time. It stays in the server's list
+    // until its read fails.
     this.isIdle = false;
     this.#onLeft();
     this.#connection.close();

@@ -1,6 +1,6 @@
 /**
- * Sends part of a file where the system cannot copy it to the socket directly: through buffers that all connections
- * share. A client that does not read occupies a small one, however long its response is.
+ * Sends part of a file through buffers that all connections share. Used where the system cannot copy a file to a socket
+ * directly. A client that stops reading holds only one small buffer, however long its response is.
  */
 
 import { readSync } from "node:fs";
@@ -40,7 +40,10 @@ class TurnShare {
   #leftBytes = TURN_BYTES;
   #isCounting = false;
 
-  /** Takes a part of this turn's limit: null when enough is left, otherwise a promise that resolves in a later turn. */
+  /**
+   * Takes `bytes` from this turn's budget. Returns null if enough is left, otherwise a promise that resolves in a later
+   * turn.
+   */
   take(bytes: number): Promise<void> | null {
     if (!this.#isCounting) this.#count();
     if (this.#leftBytes <= 0) return new Promise((resolve) => this.#waiting.pushLast(resolve));
@@ -115,8 +118,8 @@ export function sendThrough(
 }
 
 /**
- * Fills `target` with the bytes to send, from an offset on; returns how many there were, fewer at the end of the
- * file.
+ * Fills `target` with the bytes to send, starting at `from`. Returns the number of bytes, which is smaller if the file
+ * ends early.
  */
 function fill(
   target: Uint8Array,

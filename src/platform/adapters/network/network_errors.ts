@@ -68,7 +68,10 @@ export function networkError(action: string, address: Address, cause: unknown): 
   return new NetworkError(ourCode, `${action} ${formatAddress(address)}: ${reason}`);
 }
 
-/** The error of an HTTP request that got no response. Runtimes hide the reason in a cause, or behind advice. */
+/**
+ * Creates the error for an HTTP request that got no response. Runtimes hide the real reason in `cause`, or behind a
+ * text with advice.
+ */
 export function fetchError(thrown: unknown): Error {
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;
   const known = meanings[String((Object(cause) as { code?: unknown }).code)];

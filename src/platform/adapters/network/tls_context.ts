@@ -39,7 +39,7 @@ export class SystemTlsContext implements TlsContext {
     }
   }
 
-  /** Whether a certificate itself is in the trust store. Deno only checks its issuer. */
+  /** Whether the certificate itself is in the trust store. This check is needed because Deno checks only the issuer. */
   hasTrusted(certificate: Uint8Array): boolean {
     const { trusted } = this.material;
     if (trusted === null) return false;
@@ -62,7 +62,7 @@ export class SystemTlsContext implements TlsContext {
     return tls.connect({ socket: stream, secureContext: this.secure, rejectUnauthorized: false, ...names });
   }
 
-  /** The error in the server's certificate; null when it is valid. */
+  /** The reason to reject the server's certificate; null if it is valid. */
   refusal(
     server: Address,
     { peer, distrust }: TlsSession,

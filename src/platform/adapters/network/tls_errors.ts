@@ -1,4 +1,7 @@
-/** Why TLS failed, in the same words on every runtime: all of them use OpenSSL's names somewhere in their errors. */
+/**
+ * Describes TLS failures in the same words on every runtime. This works because all runtimes include OpenSSL's error
+ * names in their errors.
+ */
 
 import { formatAddress } from "../../network/address.ts";
 import { type Address, NetworkError } from "../../network/network.ts";
@@ -19,7 +22,7 @@ const failures: readonly (readonly [part: string, reason: string])[] = [
   ["ALERT_CERTIFICATE_EXPIRED", "the peer reports that the local certificate has expired"],
   ["ALERT_CERTIFICATE_UNKNOWN", "the peer rejected the local certificate"],
   ["ALERT_BAD_CERTIFICATE", "the peer rejected the local certificate"],
-  // OpenSSL's clients end a handshake of TLS 1.3 with an alert in plain text, which BoringSSL cannot read.
+  // OpenSSL clients abort a TLS 1.3 handshake with an unencrypted alert, which BoringSSL cannot read.
   ["BAD_PACKET_LENGTH", "the peer aborted the handshake; it may not trust the local certificate"],
   ["UNEXPECTED_EOF_WHILE_READING", "the peer disconnected during the handshake"],
   ["ALERT_HANDSHAKE_FAILURE", "the peer supports none of the offered TLS parameters"],
@@ -40,7 +43,10 @@ const distrusts: Readonly<Record<string, string>> = {
   INVALID_CA: "its issuer is not a CA",
 };
 
-/** The message for a runtime's certificate error: a name of OpenSSL or an error with it as its code. */
+/**
+ * The message for a runtime's certificate error. `error` is either an OpenSSL error name, or an Error with such a name
+ * as its code.
+ */
 export function distrustOf(error: unknown): string | null {
   if (error === null || error === undefined || error === "") return null;
   const { code, message } = Object(error) as { code?: unknown; message?: unknown };

@@ -1,4 +1,7 @@
-/** Wraps a connection in a Node stream for node:tls, because Deno's own sockets lose the end of such streams. */
+/**
+ * Wraps a connection in a Node stream for node:tls. Deno's own sockets are not used, because they lose the end of a TLS
+ * stream.
+ */
 
 import { Duplex } from "node:stream";
 import type { Connection } from "../../network/network.ts";

@@ -11,9 +11,9 @@ interface Calls {
 }
 
 /**
- * Tries to take the exclusive lock of an open file without waiting; false when another holds it. The lock belongs
- * to the open file and ends when its descriptor is closed, at the latest with the process. Null where there are no
- * such locks: on Windows, and for Node on macOS, which comes without flock(1).
+ * Tries to take the exclusive lock of an open file without waiting. Returns false if another process holds it. The lock
+ * belongs to the open file, and is released when the descriptor is closed or the process exits. Returns null where such
+ * locks are unavailable: on Windows, and for Node on macOS, which has no flock(1).
  */
 export function tryFlock(descriptor: number): boolean | null {
   if (process.platform === "win32") return null;
@@ -22,8 +22,8 @@ export function tryFlock(descriptor: number): boolean | null {
 }
 
 /**
- * Lets the flock(1) of util-linux or busybox lock the descriptor that it inherits. The open file is the same, so
- * the lock stays with this process when the helper ends.
+ * Runs flock(1) from util-linux or busybox on an inherited descriptor. Both processes share the same open file, so this
+ * process keeps the lock after the helper exits.
  */
 function runFlock(descriptor: number): boolean | null {
   const { status, error } = spawnSync("flock", ["-xn", "3"], {

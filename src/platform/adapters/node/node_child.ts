@@ -29,7 +29,10 @@ export function startNodeAgain(
   return start([...thisProgram(), ...args], environment, isGroup);
 }
 
-/** See `Platform.startHelper`. It gets no options of the runtime, which may be those of a debugger or test runner. */
+/**
+ * See `Platform.startHelper`. The helper does not inherit the runtime's options, because they may be meant for a
+ * debugger or test runner.
+ */
 export function startNodeHelper(args: readonly string[]): ChildProcess {
   const [, script = ""] = process.argv;
   const entry = COMPILED.test(script) ? [] : [programEntry() ?? script];

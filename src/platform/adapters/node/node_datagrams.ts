@@ -48,7 +48,7 @@ class NodeDatagramSocket implements DatagramSocket {
     this.#socket.close();
   }
 
-  /** The address of a name once it is resolved; earlier datagrams are lost. */
+  /** The address of a host name, or null until it is resolved. Datagrams sent before then are lost. */
   #resolve(name: string): string | null {
     const known = this.#names.get(name);
     if (known !== undefined && performance.now() < known.untilMs) return known.address;

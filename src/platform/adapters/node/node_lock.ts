@@ -1,4 +1,4 @@
-/** The directory lock in Bun and Node: flock(2) on `.lock`, by one of the ways that {@link flock} has. */
+/** The directory lock in Bun and Node: flock(2) on `.lock`, through one of the methods in {@link flock}. */
 
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -31,14 +31,14 @@ export function nodeLockDirectory(path: string): DirectoryLock {
 function claim(descriptor: number, path: string): void {
   const content = new Uint8Array(HOLDER_BYTES);
   const holder = () => content.subarray(0, fs.readSync(descriptor, content, 0, HOLDER_BYTES, 0));
-  // Without flock(2), the process that is named in the file holds the lock while it lives.
+  // Without flock(2), the lock counts as held while the process named in the file is alive.
   const isFlocked = tryFlock(descriptor);
   if (!(isFlocked ?? !isAlive(holder()))) throw lockedError(path, holder());
   fs.ftruncateSync(descriptor, 0);
   try {
     fs.writeSync(descriptor, holderText(), 0, null, 0);
   } catch (error) {
-    // The disk is full. The system's lock is held even without the text.
+    // The disk is full. The system's lock is held even though the text could not be written to the lock file.
     if (isFlocked === null) throw error;
   }
 }

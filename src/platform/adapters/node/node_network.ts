@@ -54,8 +54,8 @@ interface TcpBinding {
 }
 
 /**
- * Binds synchronously. `server.listen(port, host)` would resolve the host first, even a literal address, and report its
- * address or failure only later; it accepts a bound handle synchronously.
+ * Binds synchronously. `server.listen(port, host)` would resolve the host first, even a literal address, and would
+ * report its address or failure only later. With an already bound handle, `listen` is synchronous.
  */
 function boundHandle({ host, port }: Address): TcpHandle {
   const literal = host === "localhost" ? "127.0.0.1" : host;
@@ -73,10 +73,10 @@ function boundHandle({ host, port }: Address): TcpHandle {
 function listen(address: Address, { tls }: ListenOptions = {}): Listener {
   try {
     const server = net.createServer({ allowHalfOpen: true });
-    // A failed accept (no descriptors left) leaves the listener as it is.
+    // Ignores a failed accept (no descriptors left). The listener keeps running.
     server.on("error", () => {});
     server.listen({ _handle: boundHandle(address) } as unknown as net.ListenOptions);
-    // After a successful bind only one error is left: another socket listens there.
+    // After a successful bind, listen can fail only because another socket already listens on the address.
     if (server.address() === null) throw systemError("EADDRINUSE");
     return new NodeListener(server, tls);
   } catch (error) {

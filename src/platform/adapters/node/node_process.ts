@@ -17,7 +17,7 @@ import { tellReady } from "../process/service_manager.ts";
 import { makeTemporaryDirectory } from "../disk/temporary_directory.ts";
 import process from "node:process";
 
-/** Standard input, which is opened with the first read: it would keep the process alive. */
+/** Standard input. It is opened only at the first read, because an open input keeps the process alive. */
 class NodeInput implements InputStream {
   readonly isTerminal: boolean;
   readonly #stream: () => ReadStream;
@@ -57,7 +57,8 @@ class NodeOutput implements OutputStream {
     this.#stream = stream;
     this.#descriptor = descriptor;
     this.isTerminal = stream.isTTY === true;
-    // Each write reports its own failure; without a listener the first would end the process.
+    // Ignores the event, because each write reports its own failure. Without a listener, the first error would end the
+    // process.
     stream.on("error", () => {});
   }
 
@@ -75,7 +76,7 @@ class NodeOutput implements OutputStream {
     try {
       for (let done = 0; done < bytes.length;) done += fs.writeSync(this.#descriptor, bytes, done);
     } catch {
-      // There is no output left for a message.
+      // The error cannot be reported, because standard error is closed.
     }
   }
 }
@@ -121,17 +122,19 @@ export function nodeProcess(): Process {
 }
 
 /**
- * Whether the process ignores SIGHUP, as nohup(1) starts it. Must be called before any listener for that signal is
- * added, which would replace the inherited setting.
+ * Whether the process ignores SIGHUP, as it does under nohup(1). Call this before adding any SIGHUP listener, because a
+ * listener replaces the inherited setting.
  */
 function ignoresHangup(): boolean {
-  // Node resets the signal settings that it inherits. Shells record in this variable which program they started.
+  // Node resets the signal settings that it inherits, so `$_` is checked instead. Shells set that variable to the
+  // program that they started.
   if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
   try {
     const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
     return (BigInt(`0x${mask}`) & 1n) === 1n;
   } catch {
-    // Only Linux reports this. On other systems too, nohup leaves no output connected to a terminal.
+    // Only Linux reports ignored signals. On other systems, assumes nohup if no output is a terminal, because nohup
+    // redirects both.
     return !isatty(1) && !isatty(2);
   }
 }

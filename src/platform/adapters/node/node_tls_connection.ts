@@ -13,7 +13,7 @@ interface TlsHandle {
   verifyError(): unknown;
 }
 
-/** While this many bytes are unread, the underlying connection is not read. node:tls has the same limit. */
+/** Reading from the underlying connection pauses while this many bytes are unread. node:tls has the same limit. */
 const UNREAD_BYTES = 65536;
 /** How long the last bytes may take to be sent when the connection closes, in milliseconds. */
 const LINGER_MS = 2000;
@@ -36,7 +36,7 @@ class NodeTlsConnection extends NodeConnection {
       socket.once("error", (error) => reject(handshakeError(this.remote, error)));
       for (const end of ["end", "close"]) socket.once(end, () => reject(endedError(this.remote)));
     });
-    // Awaiting this promise is optional: reads fail as well.
+    // Callers need not await this promise, because a failed handshake also fails the reads.
     this.secured.catch(() => {});
   }
 
@@ -74,7 +74,7 @@ function sessionOf(socket: tls.TLSSocket, context: SystemTlsContext): TlsSession
   const { _handle: handle } = socket as unknown as { readonly _handle: TlsHandle };
   const shown = socket.getPeerCertificate() as Partial<tls.PeerCertificate> | null;
   const peer = shown?.raw ?? null;
-  // Deno has no separate error for it.
+  // Checks the expiry date here, because Deno has no separate error for an expired certificate.
   const isLate = Date.parse(shown?.valid_to ?? "") < Date.now();
   const distrust = peer === null ? null : distrustOf(isLate ? "CERT_HAS_EXPIRED" : handle.verifyError());
   return {

@@ -38,7 +38,10 @@ export class ReadableSource {
     wake?.();
   }
 
-  /** Reads at least one byte; 0 at the end, -1 when the stream was cut or failed before. */
+  /**
+   * Reads at least one byte. Returns 0 at the end of the stream, and -1 if the stream was aborted or failed before its
+   * end.
+   */
   async read(target: Uint8Array): Promise<number> {
     assert(target.length > 0, "a read needs room for at least one byte");
     while (this.#rest.length === 0) {

@@ -20,7 +20,7 @@ export function signalChild(child: Child, signal: ChildSignal, system: string = 
 
 export const hasProcessGroups = process.platform !== "win32";
 
-/** Kills what is left of the process group of a child that has ended. */
+/** After a child has exited, kills the remaining processes in its process group. */
 export function killGroup(pid: number | undefined): void {
   try {
     if (hasProcessGroups && pid !== undefined) process.kill(-pid, "SIGKILL");

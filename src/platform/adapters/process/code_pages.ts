@@ -1,7 +1,7 @@
 /**
- * Releases memory of the program's own code. A start uses half of the executable: parsers, compilers, and code that
- * runs once. Linux keeps these pages in the process although they are no longer needed. When released, they leave the
- * process but not the page cache, and are mapped again when needed.
+ * Releases the memory pages of the program's own code. Startup touches half of the executable: parsers, compilers, and
+ * code that runs once. Linux keeps these pages in the process although they are no longer needed. Released pages stay
+ * in the page cache, and are mapped again when needed.
  */
 
 import * as fs from "node:fs";
@@ -22,8 +22,8 @@ const MADV_DONTNEED = 4;
 const SIGNATURES = { madvise: { args: ["u64", "u64", "i32"], returns: "i32" } };
 
 /**
- * The read-only or executable mappings of the file at `path`, from the given /proc/PID/smaps, whose pages are
- * unchanged. Releasing a page that was changed, for example by the dynamic linker, would lose the change.
+ * Finds the read-only or executable mappings of the file at `path` that have no modified pages, in the given
+ * /proc/PID/smaps text. Releasing a modified page would lose the change, such as one made by the dynamic linker.
  */
 export function unchangedMappings(smaps: string, path: string): Range[] {
   const ranges: Range[] = [];

@@ -12,13 +12,13 @@ export function showInPager(text: string): Promise<boolean> {
   if (named === "" || named === "cat") return Promise.resolve(false);
   return new Promise((resolve) => {
     const pager = spawn(named ?? "less", {
-      // The variable may contain options.
+      // Runs the pager through a shell, because the environment variable may contain options.
       shell: named !== undefined,
       stdio: ["pipe", "inherit", "inherit"],
       // As in git: quits if the text fits on the screen, shows styles, and does not clear the screen.
       env: { LESS: "FRX", ...process.env },
     });
-    // Ctrl-C belongs to the pager.
+    // Ignores Ctrl-C, because the pager handles it.
     const ignore = () => {};
     process.on("SIGINT", ignore);
     const finish = (isShown: boolean) => {

@@ -24,15 +24,15 @@ const JOB_INTERVAL_MS = 20;
 const THREAD_BYTES = 16 * 1024 * 1024;
 /** How long an orderly end may take after standard input has ended, in milliseconds. */
 const GRACE_MS = 3_000;
-/** A lower priority than that of the process that started it. */
+/** A lower scheduling priority than that of the parent process. */
 const PRIORITY = 5;
 
 /** How long code may wait without yielding, in milliseconds. */
 const MAX_SILENCE_MS = 300_000;
 
 /**
- * On a busy machine code takes longer, so the limit applies to its processor time. Silence is measured by counting
- * checks, because the machine may sleep.
+ * The limit applies to processor time, because code takes longer on a busy machine. The time without a heartbeat is
+ * measured by counting checks instead of by the clock, because the machine may sleep.
  */
 const WATCH = `
 const fs = require("node:fs");
@@ -86,12 +86,13 @@ else require("node:worker_threads").parentPort.postMessage("watching");
 `;
 
 /**
- * Begins to watch. Before it ends the process it prints a line on standard error: `mark`, then `{"failure": "..."}`.
- * It calls `stop` when standard input has ended; a signal would kill the process on Windows.
+ * Starts the watchdog. Before the watchdog ends the process, it prints a line on standard error: `mark`, then
+ * `{"failure": "..."}`. It calls `stop` when standard input ends. A signal is not used for stopping, because on Windows
+ * it would kill the process.
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
   watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", () => {
-    // The broker may have died, and cannot end the processes that this one has started.
+    // Kills this process's own children on exit. The broker may have died, and then cannot kill them.
     process.on("exit", () => killGroup(process.pid));
     stop();
   }).unref();
@@ -100,8 +101,8 @@ export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => 
 /** A process that does jobs, as {@link watchJobs} sees it. */
 export interface WatchedJobs {
   /**
-   * When a limit is hit, the printed line contains this number as `place`; its `limit` is "memory" for the memory
-   * limit.
+   * When a limit is hit, the printed line reports this number as `place`. If it was the memory limit, the line's
+   * `limit` is "memory".
    */
   readonly place: Int32Array;
   /** The memory of the process before its first job. */
@@ -135,10 +136,10 @@ function watch(settings: WatchLimits & Record<string, unknown>, intervalMs: numb
   thread.unref();
   try {
     setPriority(PRIORITY);
-    // Where memory runs out, Linux ends this process first.
+    // Makes Linux kill this process first if memory runs out.
     fs.writeFileSync("/proc/self/oom_score_adj", "1000");
   } catch {
-    // Not every system has both.
+    // Not every system supports both settings.
   }
   return thread;
 }

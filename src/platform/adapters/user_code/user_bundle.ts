@@ -16,7 +16,10 @@ import { CODE_FILE, moduleText, runtimeName, withModuleMark } from "./user_modul
 export interface BundleOptions {
   /** The name of a module that Sluice provides. */
   readonly provided: string;
-  /** The source of that module. With null it stays an import, and the bundle is for other machines. */
+  /**
+   * The source text of the provided module. If null, the module stays an import, and the bundle is meant for other
+   * machines.
+   */
   readonly providedText: string | null;
   /** The sources of modules that have no file, by their absolute paths. */
   readonly files?: Readonly<Record<string, string>>;
@@ -28,7 +31,7 @@ export interface UserBundle {
   readonly code: string;
   /** The source map, as JSON. */
   readonly map: string;
-  /** The folder from which the map names its sources. */
+  /** The folder that the source map's paths are relative to. */
   readonly folder: string;
 }
 
@@ -166,7 +169,7 @@ async function bundleByRolldown(path: string, options: BundleOptions): Promise<U
   }).catch((error: { readonly errors?: readonly Rolldown.RolldownLog[] }) => {
     throw rolldownError(error.errors?.[0] ?? { message: messageOf(error) }, path);
   });
-  // A missing package is no error until it is needed: many packages try to require an optional one.
+  // A missing package is an error only if it is needed, because many packages try to require optional dependencies.
   const needed = missing.find(({ exporter }) => imports.includes(exporter ?? ""));
   if (needed !== undefined) throw rolldownError(needed, path);
   return { code, map: map!.toString(), folder };

@@ -1,6 +1,6 @@
 /**
- * Imports a user's file into the running process. Every runtime gets a bundle of it: executables resolve no packages by
- * themselves, and a program then runs as it does when it is deployed.
+ * Imports a user's file into the running process. The file is bundled on every runtime, for two reasons: compiled
+ * executables cannot resolve packages, and the program then runs as it does when deployed.
  */
 
 import { Buffer } from "node:buffer";
@@ -26,8 +26,8 @@ const FRAME = new RegExp(
 );
 
 /**
- * The imported bundles. Each begins on the line after the end of the previous one, so a line number identifies its
- * bundle.
+ * The imported bundles. Their line ranges do not overlap: each begins after the last line of the previous bundle. So a
+ * line number identifies its bundle.
  */
 const imported: { readonly bundle: UserBundle; readonly headLine: number }[] = [];
 let usedLines = 0;
@@ -97,7 +97,7 @@ function importBundle(bundle: UserBundle, path: string): Promise<object> {
   return import(moduleUrl(text));
 }
 
-/** A URL that holds the module itself, so that nothing has to be written. Node has no `blob:` imports. */
+/** A URL that contains the module's text, so that no file has to be written. Node cannot import `blob:` URLs. */
 function moduleUrl(text: string): string {
   const type = "text/javascript";
   if ("Bun" in globalThis) return URL.createObjectURL(new Blob([text], { type }));

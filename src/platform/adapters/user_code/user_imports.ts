@@ -26,7 +26,10 @@ const METHOD = /^import\(([^()]|\([^()]*\))*\) \{/;
 /** How many lines the parameters of such a method may take. */
 const HEAD_LINES = 50;
 
-/** The bundle's code with its computed imports handed to the linker, and the files that have them. */
+/**
+ * Rewrites the bundle's computed imports to call the linker. Returns the new code and the files that contain such
+ * imports.
+ */
 export function linked({ code, map, folder }: UserBundle): { code: string; importers: string[] } {
   const importers: string[] = [];
   if (code.search(COMPUTED) < 0) return { code, importers };
@@ -34,7 +37,7 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
   const sourceLines: string[][] = [];
   const linkedLine = (line: string, index: number, lines: readonly string[]) =>
     line.replace(COMPUTED, (found, column: number) => {
-      // Words in strings and comments have no place of their own in the map.
+      // Matches inside strings and comments can be recognized because they have no source map entry of their own.
       const [, source, sourceLine = 0, sourceColumn] = decodedMappings(trace)[index]?.find(([start]) =>
         start === column
       ) ?? [];
@@ -62,8 +65,8 @@ export function exportModules({ modules }: Linker): Record<string, string> {
 }
 
 /**
- * A module's text plus a last line that registers it. For a module that is in `modules`, a text that refers to it
- * instead.
+ * Appends a line to a module's text that registers the module. If the module is already in `modules`, returns a text
+ * that refers to it instead.
  */
 export function sharedText(path: string, text: string, modules: Linker["modules"]): string {
   if (isInstalled(path)) return text;

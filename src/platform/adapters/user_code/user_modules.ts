@@ -65,7 +65,7 @@ export function withModuleMark(text: string, path: string): string {
   return hasImports && !isInstalled(path) && !hasCommonJsExports(text) ? `${text}\n;export {};` : text;
 }
 
-/** True for a native addon and for the files of a package that builds one: they look for files at run time. */
+/** True for a native addon, and for the files of a package that builds one. Such code looks for files at run time. */
 function isNative(path: string): boolean {
   if (path.endsWith(".node")) return true;
   const folder = /^.*[/\\]node_modules[/\\](@[^/\\]+[/\\])?[^/\\]+/.exec(path)?.[0];
@@ -73,8 +73,8 @@ function isNative(path: string): boolean {
 }
 
 /**
- * The source of the module at `path`. A bundle that `isPortable` runs on other machines, so it cannot load files of this
- * one. Throws {@link UsageError} for a file that cannot be a part of the bundle.
+ * The source of the module at `path`. With `isPortable`, the bundle runs on other machines, so it cannot load files
+ * from this machine. Throws {@link UsageError} for a file that cannot be bundled.
  */
 export function moduleText(path: string, { isPortable }: { readonly isPortable: boolean }): string {
   if (isNative(path)) {

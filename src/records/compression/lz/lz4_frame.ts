@@ -1,7 +1,7 @@
 /**
- * The LZ4 frame format as record batches of magic 2 carry it. It reads every frame of the format's version 1: linked
- * and independent blocks, all checksums, content sizes, several frames in a row. It writes what Java clients can
- * read: independent blocks of 64 KiB.
+ * The LZ4 frame format as used in record batches of magic 2. The reader supports all of format version 1: linked and
+ * independent blocks, all checksums, content sizes, and concatenated frames. The writer produces independent blocks of
+ * 64 KiB, which Java clients can read.
  */
 
 import { finish } from "../../../core/work/steps.ts";
@@ -158,6 +158,6 @@ export function* lz4CompressSteps(bytes: Uint8Array): Generator<void, Uint8Array
     out += 4 + block.length;
     yield;
   }
-  // Four zeros, which are there already, mark the end.
+  // The end mark is four zero bytes, which the buffer already contains.
   return target.slice(0, out + 4);
 }

@@ -12,7 +12,7 @@ const INPUT_AT = TABLE_BYTES + SLACK_BYTES;
 const PAGE_BYTES = 65536;
 /** A module with more memory is dropped after use, because WebAssembly memory never shrinks. */
 const MAX_REUSED_MEMORY_BYTES = 4 * 1024 * 1024;
-/** The limit of the module's memory: its loops use signed pointers. */
+/** The module's memory is limited to this size, because its loops use signed pointers. */
 const MAX_MEMORY_BYTES = 1 << 30;
 
 const MAX_TABLE_BITS = 14;
@@ -89,11 +89,11 @@ function outputAt(inputBytes: number): number {
   return INPUT_AT + inputBytes + SLACK_BYTES;
 }
 
-/** Compresses `source` from `from` to `to`, at most 64 KiB, and returns a view until the next call. */
+/** Compresses `source` from `from` to `to`, at most 64 KiB. Returns a view that is valid until the next call. */
 function compressBlock(codec: "lz4" | "snappy", source: Uint8Array, from: number, to: number): Uint8Array {
   const length = to - from;
   const out = outputAt(length);
-  // Both formats grow by less than a sixth and 64 bytes at worst.
+  // In the worst case, both formats add less than a sixth of the input plus 64 bytes.
   const { module, bytes } = moduleWith(codec, out + length + (length >>> 2) + 2 * SLACK_BYTES);
   let tableBits = MIN_TABLE_BITS;
   while (tableBits < MAX_TABLE_BITS && 1 << tableBits < length) tableBits++;
@@ -148,7 +148,7 @@ export function* snappyElementSteps(
 ): Generator<void, void> {
   const out = outputAt(to - from);
   const size = out + target.length + SLACK_BYTES;
-  // Other calls use the module between two steps.
+  // Work with several steps gets its own instance, because other calls use the shared module between two steps.
   const { module, bytes } = target.length > STEP_BYTES
     ? grown(instantiate(), "snappy", size)
     : moduleWith("snappy", size);

@@ -1,7 +1,7 @@
 /**
- * Snappy as it is found in record batches: raw (librdkafka, franz-go), or in the stream format of the xerial Java
- * library (Java clients): a header, then chunks of an int32 length and raw snappy. Raw snappy is the output's length
- * as a varint, then elements.
+ * Snappy in the two forms found in record batches. Raw snappy (librdkafka, franz-go) is the output's length as a
+ * varint, followed by elements. The stream format of the xerial Java library (Java clients) is a header, followed by
+ * chunks of an int32 length and raw snappy.
  */
 
 import { finish } from "../../../core/work/steps.ts";
@@ -32,11 +32,11 @@ export function snappyDecompress(bytes: Uint8Array, maxOutputBytes: number): Uin
   return output.bytes();
 }
 
-/** Decompresses raw snappy or a xerial stream into `output`, at least a chunk a step. Throws DecompressError. */
+/** Decompresses raw snappy or a xerial stream into `output`, at least one chunk per step. Throws DecompressError. */
 export function* snappySteps(bytes: Uint8Array, output: Output): Generator<void, void> {
   if (!beginsStream(bytes, 0)) return yield* rawSteps(bytes, 0, bytes.length, output);
   for (let at = 0; at < bytes.length;) {
-    // Streams that were joined have headers in between.
+    // Concatenated streams have further headers between their chunks.
     if (beginsStream(bytes, at)) {
       at += HEADER.length;
       continue;

@@ -1,6 +1,6 @@
 /**
- * From Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). It is not avsc, because avsc refuses
- * longs beyond 2^53, and because writing JSON directly is faster than making values first (scripts/bench/schemas.ts).
+ * Converts Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). The avsc library is not used: it
+ * rejects longs beyond 2^53, and writing JSON directly is faster than building values first (scripts/bench/schemas.ts).
  */
 
 import type { ByteReader } from "../../../core/bytes/byte_reader.ts";
@@ -128,7 +128,7 @@ function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
   };
 }
 
-/** The fields are prepared at the first value, because they may refer to the record itself. */
+/** The fields are prepared lazily, when the first value is read, because they may refer to the record itself. */
 function recordCopier(type: RecordType): Copy {
   let fields:
     | readonly { readonly name: string; readonly label: string; readonly copy: Copy }[]

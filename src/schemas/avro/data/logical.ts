@@ -23,12 +23,12 @@ const DAY_MS = 86_400_000;
 /** The maximum number of digits: a value with a corrupt length would take minutes to print. */
 const MAX_DIGITS = 1000;
 
-/** The readable form of an int or long; null where it is a plain number. */
+/** The readable form of an int or long type; null if its values are plain numbers. */
 export function readableNumber(type: PrimitiveType): Readable<Long> | null {
   return NUMBERS.get(`${type.kind} ${type.attributes.get("logicalType")}`) ?? null;
 }
 
-/** The readable form of bytes; null where they are plain ones. */
+/** The readable form of a bytes or fixed type; null if its values are plain bytes. */
 export function readableBytes(type: PrimitiveType | FixedType): Readable<Uint8Array> | null {
   const name = type.attributes.get("logicalType");
   const size = type.kind === "fixed" ? type.size : null;
@@ -135,7 +135,7 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
       if (Array.isArray(value)) return null;
       const unscaled = unscaledOf(value instanceof WrittenNumber ? value.text : String(value), scale);
       if (unscaled === null || String(unscaled).replace("-", "").length > precision) return null;
-      // One bit more than the number has, for its sign.
+      // The length includes one extra bit for the sign.
       const magnitude = unscaled < 0n ? -unscaled - 1n : unscaled;
       const length = size ?? Math.floor(magnitude === 0n ? 0 : magnitude.toString(2).length / 8) + 1;
       if (magnitude >> BigInt(length * 8 - 1) !== 0n) return null;
@@ -144,7 +144,10 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
   };
 }
 
-/** A decimal number without its point; null when it is invalid, or has too many decimal places. */
+/**
+ * Parses a decimal number into its unscaled integer. Returns null if the text is invalid or has too many decimal
+ * places.
+ */
 function unscaledOf(text: string, scale: number): bigint | null {
   const parts = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,4}))?$/.exec(text);
   if (parts === null || text.length > 2 * MAX_DIGITS) return null;

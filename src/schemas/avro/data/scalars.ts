@@ -43,7 +43,7 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
       return isTooLarge ? undefined : stored;
     }
     case "string":
-      // JSON escapes can contain characters that UTF-8 cannot.
+      // JSON escapes can express characters that UTF-8 cannot encode.
       return typeof value === "string" && value.isWellFormed() ? value : undefined;
     case "enum":
       return typeof value === "string" && type.symbols.includes(value) ? value : undefined;
@@ -59,8 +59,8 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
 }
 
 /**
- * The two values that a text can mean for a decimal: its digits, or its characters as bytes, as in Avro's own JSON.
- * Null when it has at most one reading.
+ * A string for a decimal can be read as digits or, as in Avro's own JSON, as one byte per character. Returns both
+ * values, or null if the string is not ambiguous.
  */
 export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
@@ -74,7 +74,7 @@ export function bothReadings(type: ScalarType, value: unknown): readonly [string
 /** The shortest number that becomes the same float. */
 export function shortestFloat(float: number): number {
   if (float === 0) return float;
-  // A float has at least 6 digits, and trailing zeros are not printed.
+  // The search can start at 6 digits: a float has at least that precision, and trailing zeros are not printed.
   for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(float.toPrecision(digits));
     if (Math.fround(short) === float) return short;

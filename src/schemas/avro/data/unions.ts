@@ -1,6 +1,6 @@
 /**
- * Unions in JSON. Avro's own JSON names the branch of each value except null, as in `{"string":"x"}`; people omit the
- * name. Both forms are read. A value is written without the name whenever reading it would find the same branch.
+ * Unions in JSON. Avro's own JSON names the branch of each value except null, as in `{"string":"x"}`, but people omit
+ * the name. Both forms are accepted as input. The output omits the name if the value alone identifies the branch.
  */
 
 import { isFields } from "../../../core/text/exact_json.ts";
@@ -27,8 +27,7 @@ export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
 }
 
 /**
- * For a value that matches no branch, the branch that was probably intended, so that a message can name the invalid
- * field.
+ * Guesses the intended branch of a value that matches no branch, so that the error message can name the invalid field.
  */
 export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
   if (!isFields(value)) return undefined;
@@ -57,7 +56,7 @@ export function isAlwaysPlain(union: UnionType, index: number): boolean {
     const looksNamed = fields.length === 1 && union.branches.some((one) => nameOf(one) === fields[0]!.name);
     return !looksNamed && isPlain(union, index, Object.fromEntries(fields.map(({ name }) => [name, null])));
   }
-  // Only numbers and strings can be of two types.
+  // Only numbers and strings can match two different types.
   const isShared = (type: AvroType) => !["null", "boolean", "array", "map", "record"].includes(type.kind);
   return !isShared(branch) || union.branches.filter(isShared).length === 1;
 }

@@ -1,4 +1,4 @@
-/** Compares schemas of arrays: lists, whose items all have one schema, and tuples, whose first items have their own. */
+/** Compares array schemas. In a list, all items share one schema. In a tuple, each leading item has its own schema. */
 
 import type { Fields, Subschema } from "../unify.ts";
 import {
@@ -37,7 +37,7 @@ interface Parts {
 function partsOf(schema: Fields): Parts {
   const first = schema["prefixItems"] as readonly Subschema[] | undefined;
   const items = schema["items"] as Subschema | undefined ?? true;
-  // A list has no such items, but other registries still compare the keyword.
+  // `additionalItems` has no effect on a list, but other registries still compare the keyword.
   const additionalItems = first === undefined ? schema["additionalItems"] as Subschema ?? true : items;
   const named = new Map((first ?? []).map((item, index) => [`${index}`, item]));
   return {

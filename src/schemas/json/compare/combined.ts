@@ -1,4 +1,4 @@
-/** Compares `allOf`, `anyOf` and `oneOf`: each part needs a counterpart of its own, in any order. */
+/** Compares `allOf`, `anyOf` and `oneOf`. Each part must match a different part of the other schema, in any order. */
 
 import type { Subschema } from "../unify.ts";
 import { type Compare, finding, type Findings, NOTHING } from "./finding.ts";
@@ -21,7 +21,7 @@ export function compareCombined(writer: Combined, reader: Combined, compare: Com
   ];
 }
 
-/** Reports changes in `allOf`, such as the values of a schema with a type and an `enum`. */
+/** Reports changes inside `allOf`, for example changed values in a schema that has both a type and an `enum`. */
 function compareInOrder(writer: Combined, reader: Combined, compare: Compare): Findings {
   if (writer.criterion !== "allOf" || writer.parts.length !== reader.parts.length) return NOTHING;
   return writer.parts.flatMap((part, index) => compare(part, reader.parts[index]!));
@@ -35,7 +35,7 @@ function isSameOrWider(writer: Combined, reader: Combined): boolean {
     willBeSingle && writer.criterion === "allOf";
 }
 
-/** How many parts can have a counterpart at the same time: Kuhn's algorithm for a maximum matching. */
+/** Counts how many parts can be paired with distinct counterparts. Uses Kuhn's algorithm for a maximum matching. */
 function pairUp(
   before: readonly Subschema[],
   after: readonly Subschema[],
@@ -44,7 +44,7 @@ function pairUp(
   /** For each part of the reader, the matching part of the writer. */
   const taken = new Map<number, number>();
   const findFor = (index: number, seen: Set<number>): boolean => {
-    // Most parts have their counterpart in the same place.
+    // Starts the search at the same index, because most parts have their counterpart there.
     for (let offset = 0; offset < after.length; offset++) {
       const place = (index + offset) % after.length;
       if (seen.has(place) || !fits(before[index]!, after[place]!)) continue;

@@ -31,7 +31,10 @@ class Comparison {
   readonly #reader: Shapes;
   /** The comparison in the opposite direction, for `not`. */
   #opposite: Comparison | null;
-  /** The findings for each pair; empty while the pair is being compared, because schemas can contain themselves. */
+  /**
+   * Caches the findings for each pair. The entry is empty while the pair is being compared, because schemas can be
+   * recursive.
+   */
   #known = new Pairs<Findings>();
   readonly #later = new Pairs<Later>();
   readonly #putOff: Later[] = [];
@@ -44,15 +47,15 @@ class Comparison {
   }
 
   /**
-   * References in large schemas can be deeper than the call stack. Postponed pairs count as compatible until proved
-   * otherwise; then everything is compared again.
+   * Postpones deeply nested pairs, because references in large schemas could overflow the call stack. A postponed pair
+   * counts as compatible at first. If it turns out to be incompatible, everything is compared again.
    */
   compareAll(writer: Subschema, reader: Subschema): Findings {
     for (;;) {
       this.#known = new Pairs();
       const found = this.compare(writer, reader);
       let isSettled = true;
-      // The list grows while comparisons are put off.
+      // The list grows during the loop as more comparisons are postponed.
       for (const later of this.#putOff) {
         if (later.found.length > 0) continue;
         later.found = this.#compare(later.writer, later.reader);
@@ -102,7 +105,7 @@ class Comparison {
     }
     if (writer.kind === "enum" && reader.kind === "enum") return compareValues(writer, reader);
     if (writer.kind === "not" && reader.kind === "not") {
-      // The reader must not refuse more than the writer did.
+      // The reader must not reject more values than the writer did.
       this.#opposite ??= new Comparison(this.#reader, this.#writer, this);
       const isSame = this.#opposite.compare(reader.schema, writer.schema).length === 0;
       return isSame ? NOTHING : finding("NOT_TYPE_EXTENDED", "not");

@@ -26,8 +26,8 @@ export function below(path: string, findings: Findings): Findings {
 }
 
 /**
- * Compares limits such as `maxLength`, whose rules are MAX_LENGTH_ADDED and MAX_LENGTH_DECREASED. Those with a `min` in
- * their name have rules that end in INCREASED.
+ * Compares limits. For example, `maxLength` has the rules MAX_LENGTH_ADDED and MAX_LENGTH_DECREASED. For keywords with
+ * `min` in their name, the rule ends in INCREASED instead.
  */
 export function compareLimits(writer: Fields, reader: Fields, keywords: readonly string[]): Findings {
   return keywords.flatMap((keyword) => {
@@ -42,8 +42,8 @@ export function compareLimits(writer: Fields, reader: Fields, keywords: readonly
 }
 
 /**
- * Compares what a keyword such as `additionalProperties` allows besides the named members: a boolean or a schema; a
- * missing keyword allows anything.
+ * Compares a keyword such as `additionalProperties`, which applies to the members that are not named. Its value is a
+ * boolean or a schema. A missing keyword allows anything.
  */
 export function compareRest<Keyword extends string>(
   writer: { readonly [Name in Keyword]?: unknown },

@@ -25,7 +25,8 @@ export function compareMembers(
     const isKept = writer.named.has(name) && reader.named.has(name);
     if (isKept || found.length === 0) return below(name, found);
     const isAdded = reader.named.has(name);
-    // The side without this name allows anything, nothing, or a certain schema in its place.
+    // The side that does not name this member has a fallback for it: allow anything, allow nothing, or a certain
+    // schema.
     const inItsPlace = isAdded ? before : after;
     return below(
       name,

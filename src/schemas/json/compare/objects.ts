@@ -56,7 +56,7 @@ function compareNeed(name: string, writer: Properties, reader: Properties): Find
   if (writer.named.has(name)) {
     return writer.needed.has(name) ? NOTHING : finding("REQUIRED_ATTRIBUTE_ADDED", `required/${name}`);
   }
-  // When everything is allowed, the added property is already reported.
+  // If the writer allows any other property, the added property has already been reported.
   return writer.other(name) === true
     ? NOTHING
     : finding("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", `properties/${name}`);

@@ -47,7 +47,7 @@ export class Shapes {
     return shape;
   }
 
-  /** The shape of a schema with one kind of limit. */
+  /** The shape of a schema with one kind of constraint. */
   #single(part: Fields): Shape {
     const [keyword, value] = Object.entries(part)[0]!;
     switch (keyword) {
@@ -94,7 +94,7 @@ function partsOf(schema: Fields): Fields[] {
   return [...parts, ...Array.from(groups, (group) => ofType(schema, group))];
 }
 
-/** The limits of a schema for data of one type. */
+/** The constraints of a schema that apply to data of one type. */
 function ofType(schema: Fields, type: string): Fields {
   const keywords = Object.entries(schema).filter(([name]) => KEYWORDS[name]?.group === (TYPES[type] ?? type));
   return { type: [type], ...Object.fromEntries(keywords) };

@@ -24,7 +24,7 @@ const NO_KEYS = ["double", "float", "bytes"];
 export const MAX_FIELD_END = 0x2000_0000;
 export const MAX_ENUM_END = 0x8000_0000;
 
-/** Where fields are added, and the messages that come with them: groups, and the entries of maps. */
+/** The lists that receive parsed fields and the messages that these fields generate (groups and map entries). */
 export interface FieldPlace {
   readonly fields: FieldDescriptorProto[];
   readonly messages: DescriptorProto[];
@@ -66,7 +66,7 @@ function parseLabel(
   return true;
 }
 
-/** Whether a named type is a message or an enum is known after all declarations are parsed. */
+/** Only after all declarations are parsed is it known whether a named type is a message or an enum. */
 function setType(field: FieldDescriptorProto, name: string): void {
   const scalar = SCALARS.get(name);
   field.type = scalar ?? Type.MESSAGE;

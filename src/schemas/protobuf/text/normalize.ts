@@ -35,7 +35,10 @@ export function normalize(resolved: FileDescriptorProto): FileDescriptorProto {
   return file;
 }
 
-/** The canonical text of a schema without custom options, which are extensions, and without extensions of its own. */
+/**
+ * Returns the canonical text of a schema without its custom options (which are extensions) and without the extensions
+ * that it declares.
+ */
 export function withoutExtensions(canonical: string): string {
   const file = parseFile(canonical);
   for (const { of } of holdersIn(file)) {

@@ -1,6 +1,6 @@
 /**
- * Parses options. Whatever its type, the value of an option is text in `identifierValue`, in the canonical layout,
- * until `options.ts` interprets it.
+ * Parses options. Until `options.ts` interprets an option, its value is stored as canonical text in `identifierValue`,
+ * whatever its type.
  */
 
 import { create, createRegistry, type Message } from "@bufbuild/protobuf";
@@ -39,7 +39,7 @@ export function parseOption(tokens: Tokens): WrittenOption {
   return { name, identifierValue: parseValue(tokens, 0) };
 }
 
-/** `[a = 1, b = 2]`, where there is one. */
+/** Parses an option list such as `[a = 1, b = 2]`, if present. */
 export function parseOptions(tokens: Tokens): WrittenOption[] {
   const options: WrittenOption[] = [];
   if (!tokens.accept("[")) return options;
@@ -49,8 +49,8 @@ export function parseOptions(tokens: Tokens): WrittenOption[] {
 }
 
 /**
- * Replaces the options of an element. Without options, the element has no options message; a map entry stays a map
- * entry.
+ * Replaces the options of an element. If the list is empty, the options message is removed, but a map entry stays
+ * marked as a map entry.
  */
 export function setOptions(
   element: Message & { options?: Message | undefined },

@@ -71,7 +71,7 @@ export function withMeaning(file: FileDescriptorProto, declared: Registry): File
   return copy;
 }
 
-/** Writes the options of a descriptor as those of a schema's text, in place. */
+/** Converts the options of a descriptor to the form that they have in a schema's text, in place. */
 export function writeOptions(file: FileDescriptorProto, declared: Registry): void {
   for (const { of } of holdersIn(file)) {
     if (of.options === undefined) continue;

@@ -92,7 +92,10 @@ class Parser {
     return this.#statements(() => this.#tokens.accept("}"), parse);
   }
 
-  /** Parses a message, an enum or extensions, which both files and messages have. False when none is next. */
+  /**
+   * Parses a message, an enum or extensions; these can occur in both files and messages. Returns false if the next
+   * token starts none of them.
+   */
   #declaration(scope: Place & { types: DescriptorProto[]; enums: EnumDescriptorProto[] }, depth: number) {
     const tokens = this.#tokens;
     const visibility = tokens.visibility();
@@ -118,7 +121,7 @@ class Parser {
   #messageBody(message: DescriptorProto, depth: number): void {
     const tokens = this.#tokens;
     if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
-    // Clients refer to nested messages by index; generated ones come last.
+    // Generated messages come last, because clients refer to nested messages by index.
     const place: Place = { fields: message.field, messages: [] };
     const scope = { ...place, types: message.nestedType, enums: message.enumType, fields: message.extension };
     const options = this.#block(() => {

@@ -130,8 +130,8 @@ const VISIBILITIES = ["", "local ", "export "];
 type Inline = ReadonlyMap<string, DescriptorProto>;
 
 /**
- * Groups, and the entries of maps. Clients count the nested messages of a message, including map entries, so an entry
- * that is followed by other messages must keep its position.
+ * Finds the messages to print inline: groups and map entries. Clients count map entries when they index nested
+ * messages, so an entry that is followed by other messages must keep its position.
  */
 function inlineMessages(
   messages: readonly DescriptorProto[],
@@ -146,7 +146,10 @@ function inlineMessages(
   return new Map(inline.map((message) => [message.name, message]));
 }
 
-/** Whether the oneof of a field is in the text: for an `optional` field of proto3 the compiler adds one. */
+/**
+ * Whether a field is in a oneof that appears in the text. The compiler also adds a synthetic oneof for each `optional`
+ * proto3 field.
+ */
 function isInOneof(field: FieldDescriptorProto): boolean {
   return isFieldSet(field, FieldDescriptorProtoSchema.field.oneofIndex) && !field.proto3Optional;
 }
@@ -226,7 +229,7 @@ function fieldOptions(field: FieldDescriptorProto): string[] {
   return options;
 }
 
-/** Lines between braces, a blank one between those of different kinds. */
+/** Puts lines between braces, with a blank line between lines of different kinds. */
 function block(kinds: readonly (readonly string[])[]): string {
   const text = kinds.filter((lines) => lines.length > 0).map((lines) => indent(lines.join(""))).join("\n");
   return text === "" ? "{}\n" : `{\n${text}}\n`;

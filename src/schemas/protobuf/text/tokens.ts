@@ -148,7 +148,8 @@ export function unescapeString(text: string): string {
 }
 
 export function unescapeBytes(text: string): Uint8Array {
-  // Escapes stand for bytes, so they are replaced in a text that has one character for each byte.
+  // Escapes stand for bytes, so the text is first converted to one character per byte, and then the escapes are
+  // replaced.
   const inBytes = (text: string) => Buffer.from(text).toString("latin1");
   const unescaped = inBytes(text).replace(ESCAPE, (whole, hex, octal, short, long, other) => {
     if (other !== undefined) return String.fromCharCode(ESCAPED[other] ?? other.charCodeAt(0));

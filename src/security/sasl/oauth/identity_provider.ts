@@ -14,7 +14,10 @@ export interface ProviderQuestion {
   readonly maxBytes: number;
   /** Method, headers and body, unless it is a plain GET. */
   readonly request?: RequestInit;
-  /** The JAAS entry whose `ssl.*` options configure the trust, as in Kafka; null for the runtime's authorities. */
+  /**
+   * The JAAS entry whose `ssl.*` options configure the trusted certificates, as in Kafka. Null selects the runtime's
+   * certificate authorities.
+   */
   readonly jaas?: JaasEntry | null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Verifies tokens of an identity provider: JSON Web Tokens with their signature, issuer, audience and times (KIP-768,
- * KIP-1258). The keys come from the provider's JWKS and are fetched again regularly, and for an unknown key.
+ * Verifies the JSON Web Tokens of an identity provider: signature, issuer, audience and times (KIP-768, KIP-1258). The
+ * keys come from the provider's JWKS. They are fetched again regularly, and when a token names an unknown key.
  */
 
 import type { JSONWebKeySet, JWTPayload, JWTVerifyOptions } from "jose";
@@ -66,7 +66,10 @@ export function signedTokens(rules: TokenRules, source: KeySource): CheckToken {
   };
 }
 
-/** The claims of a token that is signed with one of the keys: the one that it names, or any when it names none. */
+/**
+ * Verifies a token's signature and returns its claims. Uses the key that the token names, or tries all keys if it names
+ * none.
+ */
 async function claimsOf(token: string, set: JSONWebKeySet, options: JWTVerifyOptions): Promise<JWTPayload> {
   const { createLocalJWKSet, errors, jwtVerify } = await import("jose");
   try {
@@ -87,8 +90,8 @@ async function claimsOf(token: string, set: JSONWebKeySet, options: JWTVerifyOpt
 }
 
 /**
- * Accepts tokens without a signature, as Kafka does for tests (KIP-255): everybody can make one. `allowedSkewMs` is
- * the accepted difference between clocks.
+ * Accepts unsigned tokens, as Kafka does for tests (KIP-255). Anyone can create such a token. `allowedSkewMs` is the
+ * accepted clock skew.
  */
 export function unsecuredTokens(
   rules: { readonly subjectClaim: string; readonly allowedSkewMs: number },
@@ -126,7 +129,9 @@ class Keys {
     this.#source = source;
   }
 
-  /** Whether enough time has passed since the last fetch: tokens with invented keys must not cause a fetch each. */
+  /**
+   * Whether enough time has passed since the last fetch. Otherwise every token with a made-up key would cause a fetch.
+   */
   get mayFetch(): boolean {
     return this.#source.clock.monotonicMs() - this.#askedMs >= this.#waitMs;
   }

@@ -23,7 +23,7 @@ export interface TokenSettings {
 }
 
 const MAX_ANSWER_BYTES = 64 * 1024;
-/** The part of its lifetime after which a token is renewed. */
+/** The fraction of a token's lifetime after which the token is renewed. */
 const RENEWED_AFTER = 0.8;
 /** How long the old token stays in use after a failed renewal, in milliseconds, unless it expires. */
 const RETRY_MS = 10_000;
@@ -128,7 +128,7 @@ function tokenIn(answer: string): unknown {
   }
 }
 
-/** When a token expires, in Unix milliseconds; 0 when it does not say. */
+/** When a token expires, in Unix milliseconds; 0 if the token has no expiry time. */
 function endOf(token: string): number {
   try {
     const claims = token.split(".")[1]!.replaceAll("-", "+").replaceAll("_", "/");

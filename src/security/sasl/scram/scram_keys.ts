@@ -1,6 +1,6 @@
 /**
- * The keys of SCRAM (RFC 5802, RFC 7677). A server stores two of them and the salt, none of which reveals the
- * password. The salted password is slow to compute on purpose, so another thread does it.
+ * The keys of SCRAM (RFC 5802, RFC 7677). A server stores two of the keys and the salt; none of these reveals the
+ * password. The salted password is deliberately slow to compute, so it is computed on another thread.
  */
 
 import { createHash, createHmac, pbkdf2, pbkdf2Sync, timingSafeEqual } from "node:crypto";

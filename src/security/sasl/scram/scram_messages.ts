@@ -7,7 +7,7 @@ const CLIENT_FIRST = new RegExp(`^n,(?:a=([^,\\0]+))?,(n=([^,\\0]+),r=(${NONCE})
 const CLIENT_FINAL = new RegExp(`^(c=${BASE64},r=(${NONCE})${EXTENSIONS}),p=(${BASE64})$`);
 const SERVER_FIRST = new RegExp(`^r=(${NONCE}),s=(${BASE64}),i=([1-9][0-9]{0,8})${EXTENSIONS}$`);
 
-/** The longest accepted message, because regular expressions parse them. */
+/** The maximum length of a message. It is limited because messages are parsed with regular expressions. */
 const MAX_LENGTH = 16_384;
 
 export interface ClientFirst {
@@ -20,7 +20,7 @@ export interface ClientFirst {
   readonly bare: string;
 }
 
-/** Null when it is invalid, also when it asks for channel binding, which Kafka does not support. */
+/** Returns null if the message is invalid or requests channel binding, which Kafka does not support. */
 export function parseClientFirst(text: string): ClientFirst | null {
   const match = text.length > MAX_LENGTH ? null : CLIENT_FIRST.exec(text);
   if (match === null) return null;

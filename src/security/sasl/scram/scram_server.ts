@@ -39,7 +39,7 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 interface Challenge {
   readonly account: ScramAccount;
   readonly nonce: string;
-  /** The first two messages, as the proof covers them. */
+  /** The first two messages, in the form that the proof covers. */
   readonly said: string;
 }
 
@@ -71,7 +71,8 @@ export function scramExchange(
   const decide = (text: string, { account, nonce, said }: Challenge): SaslStep => {
     const final = parseClientFinal(text);
     if (final === null) return invalid("its last SCRAM message is malformed");
-    // librdkafka up to 2.1 repeats its own nonce in front. The proof covers this server's messages in either case.
+    // Compares only the end, because librdkafka up to 2.1 prepends its own nonce again. The proof covers this server's
+    // messages in either case.
     if (!final.nonce.endsWith(nonce)) return invalid("its last SCRAM message belongs to another login");
     const covered = `${said},${final.withoutProof}`;
     const isProven = ({ storedKey }: ScramCredential) => {

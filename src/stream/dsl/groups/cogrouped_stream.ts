@@ -32,7 +32,7 @@ export class CogroupedStream<K, A> {
     return new CogroupedStream([...this.#members, ...other.cogroup(aggregator).#members]);
   }
 
-  /** Aggregates all values of a key, starting with what `initializer` returns. */
+  /** Aggregates all values of a key, starting with the result of `initializer`. */
   aggregate(initializer: () => A, options: StoreOptions<K, NoInfer<A>> = {}): KTable<K, A> {
     return this.#merged(false).aggregate(initializer, this.#add, options);
   }
@@ -53,7 +53,7 @@ export class CogroupedStream<K, A> {
   readonly #add = (aggregate: A, [member, value]: Tagged, key: K): A =>
     this.#members[member]!.aggregator(aggregate, value, key);
 
-  /** All values as one stream. Windows count records without a value, too. */
+  /** Merges all streams into one. `hasNulls` is for windows, which also count records without a value. */
   #merged(hasNulls: boolean): GroupedStream<K, Tagged> {
     const { program, ...first } = this.#members[0]!.placed;
     const topics = this.#members.flatMap(({ placed }) => placed.topics);

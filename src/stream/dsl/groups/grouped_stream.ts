@@ -13,8 +13,8 @@ import { type Duration, hopping, type SessionWindows, type WindowOptions, type W
 import { SessionWindowedStream, WindowedStream } from "./windowed_stream.ts";
 
 /**
- * The records of a stream, grouped by key. Aggregates skip records without a key or a value, and include late ones.
- * Without windows, results stay in a store with a changelog for ever.
+ * The records of a stream, grouped by key. Aggregates skip records without a key or a value, and include late records.
+ * Without windows, results are kept forever in a store with a changelog.
  */
 export class GroupedStream<K, V> {
   readonly #made: StreamParts;
@@ -32,8 +32,8 @@ export class GroupedStream<K, V> {
   }
 
   /**
-   * Combines all values of a key, starting with `initial`, or with the first value when that is left out. When
-   * `reducer` returns null, the row is removed and the next record starts again.
+   * Combines all values of a key. Starts with `initial`, or with the first value if `initial` is omitted. When
+   * `reducer` returns null, the row is removed and the next record starts a new aggregate.
    */
   reduce(
     reducer: (all: V, value: V, key: K) => V,
@@ -66,7 +66,10 @@ export class GroupedStream<K, V> {
     );
   }
 
-  /** Windows of one size. With a shorter `advance` they overlap, and a record is in several. */
+  /**
+   * Fixed-size windows. If `advance` is shorter than the size, the windows overlap and a record belongs to several of
+   * them.
+   */
   window(
     size: Duration,
     options: WindowOptions & { readonly advance?: Duration } = {},
@@ -90,7 +93,7 @@ export class GroupedStream<K, V> {
       : new WindowedStream(placed, windows);
   }
 
-  /** Starts an aggregate of several streams: `aggregator` adds the values of this one. */
+  /** Starts an aggregate of several streams. `aggregator` adds the values of this stream. */
   cogroup<A>(aggregator: (aggregate: A, value: V, key: K) => A): CogroupedStream<K, A> {
     return new CogroupedStream([{ placed: this.#partitioned(), aggregator }]);
   }

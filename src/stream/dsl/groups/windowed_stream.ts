@@ -95,9 +95,9 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
 }
 
 /**
- * The records of a stream, grouped by key and window. Aggregates skip records without a key, and late ones whose window
- * ended more than its `grace` ago; sliding windows also skip those without a value. Results stay in a store with a
- * changelog until their window is that old.
+ * The records of a stream, grouped by key and window. Aggregates skip records without a key, and late records whose
+ * window ended more than its `grace` ago. Sliding windows also skip records without a value. Results stay in a store
+ * with a changelog until the grace period of their window is over.
  */
 export class WindowedStream<K, V> {
   readonly #made: StreamParts;
@@ -166,9 +166,9 @@ export class WindowedStream<K, V> {
 }
 
 /**
- * The records of a stream, grouped by key and session. A record between two sessions merges them: their results are
- * removed, and aggregates need a merge function. Aggregates skip records without a key, and late records whose session
- * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog until they are that old.
+ * The records of a stream, grouped by key and session. A record between two sessions merges them and removes their
+ * results, so aggregates need a merge function. Aggregates skip records without a key, and late records whose session
+ * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog for the same period.
  */
 export class SessionWindowedStream<K, V> {
   readonly #made: StreamParts;
@@ -192,7 +192,7 @@ export class SessionWindowedStream<K, V> {
   }
 
   /**
-   * As {@link reduce}, with a function that makes the first value, and `merger` to combine the aggregates of two
+   * Like {@link reduce}, but `initializer` creates the first value, and `merger` combines the aggregates of two
    * sessions.
    */
   aggregate<A>(

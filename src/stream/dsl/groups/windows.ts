@@ -12,7 +12,7 @@ export interface WindowOptions {
   readonly grace?: Duration;
   /**
    * Whether a window emits each change (the default) or only its final value. As in Kafka Streams, the final value is
-   * lost when time jumps by more than the window plus its grace; `suppress(untilWindowCloses())` keeps it.
+   * lost when time jumps by more than the window size plus its grace. `suppress(untilWindowCloses())` does not lose it.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -69,12 +69,12 @@ function windowOf(options: WindowOptions): Window {
   return { graceMs: msOf(grace, "grace"), onClose: emit === "onClose" };
 }
 
-/** Windows side by side: each record is in one. */
+/** Adjacent windows that do not overlap. Each record belongs to exactly one window. */
 export function tumbling(size: Duration, options: WindowOptions = {}): TimeWindows {
   return hopping(size, size, options);
 }
 
-/** Windows of a size, a new one beginning each `advance`: a record is in several. */
+/** Fixed-size windows that begin at intervals of `advance`. A record belongs to several windows. */
 export function hopping(size: Duration, advance: Duration, options: WindowOptions = {}): TimeWindows {
   const sizeMs = msOf(size, "window", 1);
   const advanceMs = msOf(advance, "advance", 1);

@@ -16,8 +16,8 @@ import type { AnyOptions, TableParts } from "../parts.ts";
 import { tableOf } from "./table_of.ts";
 
 /**
- * Joins each row of `left` with the row of `right` whose key it contains. Subscriptions go to the partition of that
- * key, and responses come back to the partition of the row.
+ * Joins each row of `left` with the row of `right` that its foreign key refers to. Subscriptions go to the partition of
+ * the foreign key, and responses return to the partition of the left row.
  */
 export function joinByForeignKey(
   left: TableParts,

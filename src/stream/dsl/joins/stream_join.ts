@@ -24,7 +24,7 @@ export interface JoinWindows {
   readonly after?: Duration;
   /** How long to wait for late records; 0 when left out. */
   readonly grace?: Duration;
-  /** The start of the names of its stores. */
+  /** The name prefix of the join's stores. */
   readonly store?: string;
 }
 
@@ -42,7 +42,7 @@ interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> 
   readonly isOuter: boolean;
 }
 
-/** Prepares one of the two streams: with the partitioning of the other one, and stores for its records. */
+/** Prepares one side of the join: partitions the stream like the other side, and declares stores for its records. */
 function sideOf(stream: StreamParts, options: SideOptions): StreamParts & { readonly side: JoinSide } {
   const { name, keySerde, retentionMs, isOuter, isLeft, beforeMs, afterMs } = options;
   const placed = partitionedByKey(stream, { name, keySerde, purpose: "join", keepsNullKeys: isOuter });
@@ -83,7 +83,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
   const common = {
     // A stream with changed keys is repartitioned to match the other one.
     keySerde: (one.isRekeyed && !two.isRekeyed ? two : one).keySerde,
-    // Records with the same timestamp are joined even in a window of length 0.
+    // The retention is at least 1, because records with the same timestamp are joined even in a window of length 0.
     retentionMs: Math.max(1, beforeMs + afterMs + graceMs),
   };
   const left = sideOf(one, {

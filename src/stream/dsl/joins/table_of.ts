@@ -72,18 +72,19 @@ export function aggregateOf(
 }
 
 export interface TableOptions extends AnyOptions {
-  /** The end of the name of its store. */
+  /** The name suffix of the table's store. */
   readonly kind: string;
-  /** Whether it always has a store, and not only if an operator looks rows up. */
+  /** Whether the table always has a store. If false, it has one only when an operator looks up rows. */
   readonly isKept: boolean;
-  /** The topic whose records are its rows, byte for byte. */
+  /** The topic whose records are byte for byte the rows of this table. */
   readonly source?: TopicName;
 }
 
 /** The last value of each key of a stream. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
-  // Always reserves a name: whether rows are looked up must not change the names of other stores.
+  // Reserves a name even if no store is needed, so that the names of other stores do not depend on whether rows are
+  // looked up.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;
@@ -111,7 +112,7 @@ export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions)
 
 interface TableJoinOptions {
   readonly isLeft: boolean;
-  /** The joiner; for a global table, the function that selects the key comes before it. */
+  /** The joiner. For a global table, the key selector comes first, then the joiner. */
   readonly how: readonly Joiner[];
 }
 
@@ -123,7 +124,8 @@ export function joinTable(
 ): StreamParts {
   const isGlobal = how.length === 2;
   const table = other[parts];
-  // The rows of other keys may be in other partitions, where nothing would find them.
+  // Only a global table can be joined by another key. In other tables, the row may be in another partition, where it
+  // would not be found.
   if (isGlobal && "keySerde" in table) {
     throw new UsageError(
       "join: a stream can join a table only on its own key; use a globalTable, or selectKey before the join",

@@ -20,16 +20,18 @@ export function newTransactionalId(applicationId: string, random: Random): strin
 
 /** A generation of the application's group. */
 export interface Generation {
-  /** The transactional ids of its members. */
+  /** The transactional ids of the generation's members. */
   readonly living: ReadonlySet<string>;
-  /** False when the next generation has begun: its leader aborts the old transactions. */
+  /**
+   * Returns false once the next generation has begun. The leader of that generation then aborts the old transactions.
+   */
   readonly isCurrent: () => boolean;
 }
 
-/** Aborts, in the background, the open transactions of the application except those of members. */
+/** Aborts the application's open transactions that belong to no current member. Runs in the background. */
 export function endAbandoned(cluster: Cluster, applicationId: string, generation: Generation): void {
   void (async () => {
-    // After their timeout the brokers abort them.
+    // Retries only for a limited time, because the brokers abort the transactions anyway when they time out.
     const retries = new Retries(cluster.options, { timeoutMs: TIMEOUT_MS });
     do {
       try {
@@ -46,7 +48,7 @@ async function endAll(
   applicationId: string,
   { living, isCurrent }: Generation,
 ): Promise<void> {
-  // The ids of "orders-eu" begin like those of "orders", but are longer.
+  // Compares the length too, because the ids of "orders-eu" have the same prefix as those of "orders" but are longer.
   const { length } = newTransactionalId(applicationId, cluster.options.random);
   for (const { transactionalId } of await listTransactions(cluster, { states: ["Ongoing"] })) {
     const isOurs = transactionalId.startsWith(`${applicationId}-`) && transactionalId.length === length;

@@ -42,7 +42,7 @@ export class Commits {
     if (!this.isHeld && this.#nowMs() >= this.#dueMs) await this.run();
   }
 
-  /** Throws when the commit is refused; then the tasks and their stores are ahead of the committed offsets. */
+  /** Throws when the commit is rejected. The tasks and their stores are then ahead of the committed offsets. */
   async run(): Promise<void> {
     const { options, outbox, writer, tasks } = this.#parts;
     const running = tasks.ready();
@@ -51,8 +51,9 @@ export class Commits {
     const advanced = running.filter((one) => one.hasAdvanced);
     if (advanced.length > 0 || outbox.isUsed) {
       outbox.isUsed = false;
-      // Timers may send records without progress. The group checks members only when offsets are committed, so the
-      // offsets of all tasks are committed again: this fences an instance that the group has removed.
+      // Timers may send records although no offset has advanced. The offsets of all tasks are then committed again,
+      // because the group checks membership only on an offset commit. This fences an instance that the group has
+      // removed.
       const committing = advanced.length > 0 ? advanced : running;
       await writer.commit(committing.flatMap((one) => one.offsets()));
       for (const one of committing) one.onCommitted();

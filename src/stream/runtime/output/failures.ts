@@ -19,7 +19,7 @@ export class RecordFailure extends Error {
   }
 }
 
-/** Records that an instance cannot get past: they take too long, or a broker refuses their results. */
+/** The instance is stuck on some records: they take too long to process, or a broker rejects their results. */
 export class StuckError extends Error {
   override readonly name = "StuckError";
 }
@@ -42,8 +42,9 @@ export function withRecords(error: unknown, records: readonly string[]): unknown
 const MAX_TEXT_LENGTH = 8_192;
 
 /**
- * The original record, with the reason in the headers that Kafka Streams uses (KIP-1034). If the result does not `fit`,
- * this drops the stack, then the value, then the key and the original headers; the header `omitted` reports that.
+ * Builds a dead letter: the original record, with the reason in the headers that Kafka Streams uses (KIP-1034). If the
+ * result does not `fit`, drops the stack trace, then the value, then the key and the original headers. The header
+ * `omitted` reports the dropped parts.
  */
 export function deadLetter(
   { topic, record, error }: Failure,

@@ -26,7 +26,8 @@ export class Outbox {
   }
 
   /**
-   * Sends a record. Its bytes may change after the call. Throws the errors of the record's partitioner, where possible.
+   * Sends a record. The caller may reuse its bytes after the call. Errors of the record's partitioner are thrown from
+   * this call where possible.
    */
   send(topic: string, given: SinkRecord): void {
     const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;
@@ -35,7 +36,7 @@ export class Outbox {
       : given;
     this.isUsed = true;
     if (this.#sending === null && this.#isReadyFor(topic, record)) {
-      // A writer that is ready returns no promise.
+      // The writer is ready, so it returns no promise that would have to be awaited.
       void this.#writer.send(topic, this.#placed(topic, record));
       return;
     }

@@ -28,7 +28,9 @@ export interface Remembered {
   readonly trimmed: Readonly<Record<string, number>>;
 }
 
-/** Null when the application has no such record. Throws {@link UsageError} for a record that is not ours. */
+/**
+ * Returns null if the application has no such record. Throws {@link UsageError} for a record that Sluice did not write.
+ */
 export async function readApplication(cluster: Cluster, applicationId: string): Promise<Remembered | null> {
   const topic = applicationTopic(applicationId);
   await cluster.refresh([topic]);
@@ -72,7 +74,7 @@ export class Application {
   /** The record to write once the program runs; null when there is nothing new. */
   #next: Remembered | null = null;
 
-  /** With `isAccepted`, the checks warn of a loss of state instead of rejecting it. */
+  /** With `isAccepted`, the checks only warn about a loss of state instead of throwing. */
   constructor(cluster: Cluster, topology: Topology, { isAccepted }: { readonly isAccepted: boolean }) {
     this.#isAccepted = isAccepted;
     this.#cluster = cluster;
@@ -88,7 +90,8 @@ export class Application {
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
     const stores = knownStores(this.#topology);
-    // These topics are checked first: a new application writes its record before it creates them.
+    // Checks these topics before reading the record, because a new application writes its record before it creates
+    // them.
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
@@ -146,7 +149,7 @@ export class Application {
     }
   }
 
-  /** Remembers the program, once the group has accepted it. */
+  /** Records the program in the application's topic, once the group has accepted it. */
   async onRunning(): Promise<void> {
     this.#expected = [...internalTopics(this.#topology)];
     if (this.#next !== null) await this.#write(this.#next);
@@ -159,7 +162,7 @@ export class Application {
     for (let count = 1; count <= parts.length - 2; count++) {
       const other = parts.slice(0, count).join("-");
       if (other === this.#topology.applicationId) continue;
-      // The user needs no permission for the topics of other applications.
+      // Ignores a denied read, because the user does not need permission for the topics of other applications.
       const remembered = await readApplication(this.#cluster, other)
         .catch((error) => isDenied(error) ? null : Promise.reject(error));
       if (!remembered?.topics.includes(topic)) continue;

@@ -1,4 +1,4 @@
-/** Keeps the global tables of an instance up to date: all partitions of their topics, from the beginning on. */
+/** Keeps the global tables of an instance up to date. Reads all partitions of their topics from the beginning. */
 
 import { Cluster, type TopicMetadata } from "../../../client/cluster.ts";
 import { Fetcher } from "../../../client/consumer/fetcher.ts";
@@ -15,7 +15,7 @@ import type { GlobalTable } from "../../graph/topology.ts";
 
 interface GlobalReaderOptions {
   readonly tables: GlobalTables;
-  /** Called for a record that cannot be parsed: returns to skip it, or throws. */
+  /** Called for a record that cannot be parsed. If the callback returns without throwing, the record is skipped. */
   readonly failed: (failure: Failure, partition: number) => void;
   /** How often to look for partitions that were added, in milliseconds. */
   readonly metadataMaxAgeMs: number;
@@ -33,12 +33,13 @@ export class GlobalReader {
   #isClosed = false;
 
   constructor(cluster: Cluster["options"], options: GlobalReaderOptions) {
-    // Its long polls need their own connection.
+    // Uses a separate connection because of the long polls.
     this.#cluster = new Cluster(cluster);
     this.#options = options;
     this.#fetcher = new Fetcher(this.#cluster, {
       isolation: "read_committed",
-      // The tables would keep rows that the topic no longer has: the next session reads the topic into new tables.
+      // Fails on an offset reset, because the tables would keep rows that the topic no longer has. The next session
+      // reads the topic into new tables.
       onReset: (place, from) => {
         throw new BrokerError(
           `read ${keyOf(place)}`,

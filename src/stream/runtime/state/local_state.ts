@@ -1,6 +1,6 @@
 /**
- * The stores of a task in this instance, and their positions in its changelogs. On disk they are a copy of the
- * committed state: changes take effect there only with a checkpoint, and a checkpoint follows a commit.
+ * The stores of a task in this instance, and their positions in the changelogs. The disk holds only committed state:
+ * changes take effect on disk with a checkpoint, and a checkpoint always follows a commit.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -43,7 +43,7 @@ interface Checkpoint extends StateSummary {
 
 export class LocalState {
   readonly state: TaskState;
-  /** The next offsets of the changelogs, by topic; missing for changelogs from which the stores have no records yet. */
+  /** The next offset of each changelog, by topic. A changelog has no entry until the stores have a record from it. */
   readonly positions = new Map<string, number>();
   readonly #parts: StateParts;
   readonly #subtopology: Subtopology;
@@ -125,7 +125,10 @@ export class LocalState {
     this.#dueMs = cluster.options.clock.monotonicMs() + CHECKPOINT_INTERVAL_MS;
   }
 
-  /** A topic gets a new id when it is recreated, and has a different id in each cluster. */
+  /**
+   * The identity includes topic ids, because a topic gets a new id when it is recreated, and has a different id in each
+   * cluster.
+   */
   async #identity(): Promise<string> {
     const stores: unknown[] = [];
     for (const { name, spec, changelog } of this.#subtopology.stores) {
@@ -147,7 +150,7 @@ export class LocalState {
       if (offset < starts[index]! || offset > ends[index]!) {
         return `${topic} no longer has offset ${offset}`;
       }
-      // The marker of the last transaction follows the position.
+      // Allows for one extra offset, because the marker of the last transaction comes after the position.
       if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
         return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
       }

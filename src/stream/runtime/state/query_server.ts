@@ -23,10 +23,13 @@ import type { RunningTask } from "../running_task.ts";
 
 const POLL_MS = 5_000;
 const RETRY_MS = 1_000;
-/** The maximum length of the rows in one response, in characters: at three bytes each they still fit into a record. */
+/**
+ * The maximum total length of all rows in one response, in characters. The response then fits into a record, even at
+ * three bytes per character.
+ */
 const MAX_RESPONSE_LENGTH = 300_000;
 
-/** Responses have rows of stores, and nobody reads them later. */
+/** The retention is short, because responses contain rows of stores and nobody reads them later. */
 const topicConfigs = [["cleanup.policy", "delete"], ["retention.ms", "60000"], [
   "segment.ms",
   "600000",
@@ -94,7 +97,7 @@ export class QueryServer {
     if (!await prepareQueries(this.#cluster, applicationId)) return;
     const channel = await QueryChannel.open(this.#cluster, applicationId);
     while (!this.#isClosed) {
-      // A client that has waited has sent its query several times.
+      // Removes duplicates, because a client that had to wait has sent its query several times.
       for (const [key, query] of new Map(await channel.receive("request/", POLL_MS))) {
         const response = await this.#parts.readCommitted((tasks, globals) =>
           this.#respond(query as StoreQuery, tasks, globals)
@@ -139,7 +142,7 @@ export class QueryServer {
   }
 }
 
-/** Text is taken literally when the keys are text, or when it is not JSON of another type. */
+/** The text is used literally if the store has text keys, or if it does not parse as a JSON value of another type. */
 const keyOfJson: KeyOfText = (text, keys) => {
   if (keys.isText) return text;
   try {

@@ -49,20 +49,20 @@ async function restoreStore(
   { partition, isWanted }: RestoreOptions,
 ): Promise<number> {
   const place = { topic, partition };
-  // Open transactions are included, so that a restore waits for them. The coordinator may have committed the last
-  // transaction of the former instance while its marker is not yet in the changelog.
+  // The end offset includes open transactions, so that the restore waits for them. The coordinator may have committed
+  // the former instance's last transaction while its marker is not yet in the changelog.
   const end = (await findOffsets(cluster, [place], { timestamp: LATEST }))[0]!;
   const start = local.positions.get(topic) ??
     (await findOffsets(cluster, [place], { timestamp: EARLIEST }))[0]!;
   if (start > end) {
-    // The next session has no copy, and reads the topic from its start.
+    // The next session will have no local copy, so it reads the topic from its start.
     throw new BrokerError(
       `restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
       `it ends at ${end}, so the standby copy has records that the changelog has lost`,
     );
   }
-  // The check at the start of the program does not see a later trim.
+  // Checks again here, because the changelog may have been trimmed after the check at program start.
   if (start > 0 && retentionMs === null && !local.positions.has(topic)) {
     cluster.options.logger.warn(`store "${name}" may lack rows`, {
       reason: `records were deleted from changelog ${topic}-${partition} before offset ${start}`,
@@ -72,7 +72,8 @@ async function restoreStore(
   let count = 0;
   for (let offset = start; offset < end;) {
     const fetched = await fetchPiece(cluster, place, offset);
-    // The stores are closed then: these records would take memory that is never released.
+    // Stops if the restore is no longer wanted. The stores are closed by then, so these records would take memory that
+    // is never released.
     if (!isWanted()) break;
     for (const record of fetched.records()) {
       if (record.offset >= end) break;

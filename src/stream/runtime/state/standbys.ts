@@ -1,4 +1,7 @@
-/** Copies of stores whose tasks run in other instances: they read the changelogs, so that a task can start fast. */
+/**
+ * Standby copies of stores whose tasks run in other instances. The copies follow the changelogs, so that a task can
+ * start quickly.
+ */
 
 import { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
@@ -24,9 +27,9 @@ const LOOK_TIMEOUT_MS = 1_000;
 /** A partition of a changelog that is followed. */
 interface Changelog extends TopicPartition {
   readonly copy: Following;
-  /** The store that is restored from it. */
+  /** The store that is restored from this changelog. */
   readonly store: string;
-  /** Its end at the last check. */
+  /** The end offset of the changelog at the last check. */
   end: number;
 }
 
@@ -66,7 +69,7 @@ export class Standbys {
 
   constructor(parts: StandbysParts) {
     this.#parts = parts;
-    // Large fetches must not delay commits.
+    // Uses a separate connection, so that large fetches do not delay commits.
     this.#cluster = new Cluster(parts.cluster.options);
     parts.memory.onFull = () => this.#giveWay();
     this.#setTimer(0);
@@ -89,7 +92,7 @@ export class Standbys {
     return Object.fromEntries([...this.#copies.values()].map((copy) => [copy.name, lagOf(copy)]));
   }
 
-  /** The session is over, and its copies with it. */
+  /** True once the session has ended, which also ends its copies. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
@@ -114,7 +117,7 @@ export class Standbys {
     this.#cluster.close();
   }
 
-  /** Begins a new copy unless the task has left its state here. */
+  /** Adds a standby copy. It reuses the state that the task has left here, if any. */
   #add(name: string, left: LocalState | null = null): void {
     const [id, partition] = name.split("_").map(Number) as [number, number];
     const subtopology = this.#parts.topology.subtopologies[id]!;
@@ -156,7 +159,8 @@ export class Standbys {
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
-      // An end offset before the position means lost records or an open transaction; a fetch shows which.
+      // Also fetches if the end offset is before the position. This means lost records or an open transaction, and the
+      // fetch shows which.
       if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
@@ -165,7 +169,7 @@ export class Standbys {
     return hasMore;
   }
 
-  /** The changelogs that have a leader: they need not wait for the others. */
+  /** Returns the changelogs that have a leader, so that they need not wait for those without a leader. */
   async #withLeader(changelogs: readonly Changelog[]): Promise<readonly Changelog[]> {
     const hasLeader = ({ topic, partition }: Changelog) =>
       (this.#cluster.known(topic)?.partitions[partition]?.leaderId ?? -1) >= 0;
@@ -196,7 +200,7 @@ export class Standbys {
     await this.#followTime([...new Set(changelogs.map(({ copy }) => copy))]);
   }
 
-  /** Rows of a copy expire no earlier than those of its task, whose time may be held back. */
+  /** Follows the task's time, which may be held back, so that rows never expire earlier in a copy than in the task. */
   async #followTime(copies: readonly Following[]): Promise<void> {
     for (const { subtopology, partition, local, changelogs } of copies) {
       if (!local.state.isTimeHeld) continue;

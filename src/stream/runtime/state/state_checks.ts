@@ -20,8 +20,8 @@ export async function hasPositions(cluster: Cluster, groupId: string): Promise<b
 }
 
 /**
- * The `unknown` topics that were deleted. Empty without committed offsets: a first start may not have created the
- * topics.
+ * Returns the `unknown` topics that were deleted. Returns none if the group has no committed offsets, because a first
+ * start may not have created the topics yet.
  */
 export async function lostTopics(
   cluster: Cluster,
@@ -29,7 +29,7 @@ export async function lostTopics(
   unknown: readonly string[],
 ): Promise<string[]> {
   if (unknown.length === 0 || !await hasPositions(cluster, groupId)) return [];
-  // The metadata of a broker may be stale, so the controller decides.
+  // Checks with the controller, because the metadata of a broker may be stale.
   const trials = unknown.map((name) => ({ name, partitions: 1, replicationFactor: 1, configs: [] }));
   const results = await createTopics(cluster, trials, { validateOnly: true });
   return results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ name }) => name);
@@ -46,7 +46,7 @@ export async function hasLostGroup(
   const isGone = async () => (await admin.describe()).state === DEAD;
   if (!await isGone()) return false;
   for (const topic of changelogs) {
-    // Another instance may have started and written that record in the meantime.
+    // Checks the group again, because another instance may have started and written that record in the meantime.
     if (await hasCommittedRecord(cluster, topic)) return await isGone();
   }
   return false;
@@ -78,7 +78,10 @@ export async function warnOfRetention(cluster: Cluster, changelogs: readonly Cha
   }
 }
 
-/** The start offsets above 0 of changelogs whose stores keep rows forever, by partition. Compaction never moves them. */
+/**
+ * Returns the non-zero start offsets, by partition, of changelogs whose stores keep rows forever. Compaction never
+ * moves a start offset.
+ */
 export async function trimmedStarts(
   cluster: Cluster,
   changelogs: readonly Changelog[],

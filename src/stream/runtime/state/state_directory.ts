@@ -19,7 +19,7 @@ interface DirectoryParts {
   readonly openDatabase: OpenDatabase;
 }
 
-/** Locks a directory; null when another process has it. */
+/** Locks a directory. Returns null if another process holds the lock. */
 function lockOf(disk: Disk, path: string): DirectoryLock | null {
   disk.makeDirectory(path);
   try {
@@ -37,7 +37,7 @@ export class StateDirectory {
   readonly #path: string;
   readonly #parts: DirectoryParts;
   readonly #lock: DirectoryLock;
-  /** By name; each resolves when its database is closed. */
+  /** The databases in use, by name. Each promise resolves when its database is closed. */
   readonly #inUse = new Map<string, Promise<void>>();
   /** Since when each directory has not been used, in milliseconds. */
   readonly #unusedSinceMs = new Map<string, number>();

@@ -1,6 +1,6 @@
 /**
- * Fills the store of a table from its topic, up to the task's position in that topic. A store needs this when the
- * program begins to look rows up, and when the store comes from a release whose tables had no changelog.
+ * Fills the store of a table from its topic, up to the task's position in that topic. This is needed when a program
+ * starts to look up rows of the table, or when the store comes from a release whose tables had no changelog.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -15,7 +15,7 @@ import { fetchPiece } from "./restore.ts";
 interface FilledTable {
   readonly name: string;
   readonly input: Input;
-  /** Not a time, but the offset of the topic up to which the changelog has the rows. */
+  /** This mark holds an offset, not a time. The changelog has the rows of the topic up to this offset. */
   readonly logged: Mark;
 }
 

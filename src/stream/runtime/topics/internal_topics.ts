@@ -111,6 +111,6 @@ async function countExisting(cluster: Cluster, topology: Topology): Promise<Part
 async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   if (topics.length === 0) return;
   await createMissingTopics(cluster, topics);
-  // Brokers learn of new topics a moment later. With automatic creation allowed, the client waits for that.
+  // Brokers learn of new topics with a short delay. `allowAutoCreate` makes the client wait until they know the topic.
   for (const { name } of topics) await cluster.topic(name, { allowAutoCreate: true });
 }

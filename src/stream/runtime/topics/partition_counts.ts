@@ -7,15 +7,15 @@ import type { Subtopology, Topology } from "../../graph/topology.ts";
 /** The number of partitions by topic. */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
-/** How many tasks a subtopology has: as many as its source with the most partitions. */
+/** The number of tasks of a subtopology, which is the largest partition count among its sources. */
 export function taskCount({ sources }: Subtopology, counts: PartitionCounts): number {
   return Math.max(...sources.map((topic) => counts.get(topic) ?? 0));
 }
 
 /**
- * The partition counts of all sources. `existing` has the counts of existing topics. A repartition topic without a
- * count gets the count of the topics that it is joined with, or of the sources that it is made from. Throws
- * `UsageError` when joined topics differ.
+ * Returns the partition counts of all sources. `existing` has the counts of existing topics. A repartition topic
+ * without a count takes it from the topics that it is joined with, or else from its upstream sources. Throws
+ * `UsageError` when joined topics have different counts.
  */
 export function countPartitions(topology: Topology, existing: PartitionCounts): PartitionCounts {
   const { subtopologies } = topology;
@@ -30,7 +30,7 @@ export function countPartitions(topology: Topology, existing: PartitionCounts): 
     }
   }
   const countOf = (topic: string) => counts.get(topic) ?? 0;
-  // Each round settles at least the topics whose sources were settled in the round before.
+  // Each round determines the count of at least those topics whose sources got their counts in the previous round.
   for (let round = 0; round <= open.size; round++) {
     for (const [topic, writer] of open) {
       const joined = groups.find((group) => group.includes(topic)) ?? [];

@@ -9,7 +9,7 @@ import { partitionOfKey } from "../../../client/partitioner.ts";
 import { extendCrc32 } from "../../../records/checksums/crc32.ts";
 import type { Topology } from "../../graph/topology.ts";
 
-/** How many keys of each topic are examined, and how many of them in one fetch. */
+/** How many keys of each topic are examined in total, and how many per fetch. */
 const MAX_KEYS = 1_000;
 const KEYS_PER_FETCH = 20;
 
@@ -65,7 +65,7 @@ export class Partitioners {
     const known = group.filter((topic) => (this.#topics.get(topic)?.keys ?? 0) > 0);
     const names = known.map((topic) => this.#topics.get(topic)!.names);
     const isShared = (name: string) => names.every((ofTopic) => ofTopic.includes(name));
-    // Topics that fit no known hash may have the same unknown one.
+    // No warning if none of the topics matches a known hash, because they may all use the same unknown hash.
     if (names.flat().length === 0 || names.flat().some(isShared)) return false;
     const each = known.map((topic, index) => `"${topic}" by ${names[index]![0] ?? "another rule"}`).join(
       ", ",

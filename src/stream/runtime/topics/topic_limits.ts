@@ -32,13 +32,13 @@ export class TopicLimits {
     this.#isCompressed = compression !== "none";
   }
 
-  /** Reads the configs of topics. Those that the user may not describe have no known limits. */
+  /** Reads the configs of topics. The limits stay unknown for topics that the user may not describe. */
   async read(cluster: Cluster, topics: readonly string[]): Promise<void> {
     const [sizes, policies, retentions] = await Promise.all(
       CONFIGS.map((config) => topicConfigValues(cluster, topics, config)),
     );
     this.#messageBytes = new Map([...sizes!].map(([topic, bytes]) => [topic, Number(bytes)]));
-    // Brokers create a missing topic with their own default.
+    // For a missing topic, the broker's default applies, because the broker will create the topic with that default.
     const missing = topics.filter((topic) => cluster.known(topic) === undefined);
     const [brokerId] = missing.length === 0 ? [] : cluster.brokers.keys();
     const usual = brokerId === undefined

@@ -15,8 +15,8 @@ function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<
 }
 
 /**
- * The subtopologies whose time this subtopology follows. Those in a cycle, as in a foreign-key join, would wait for
- * each other.
+ * The subtopologies whose time this subtopology follows. Subtopologies in a cycle, as in a foreign-key join, are
+ * excluded, because they would wait for each other.
  */
 export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtopology[] {
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));
@@ -27,7 +27,10 @@ export function usesTime({ stores, nodes }: Subtopology): boolean {
   return stores.some(({ spec }) => spec.isTimed) || nodes.some(({ hasTimers }) => hasTimers);
 }
 
-/** The subtopologies whose time follows others: those that use time after a repartition, and those upstream of them. */
+/**
+ * The subtopologies whose time follows other subtopologies. These are the subtopologies that use time after a
+ * repartition, and everything upstream of them.
+ */
 export function heldSubtopologies(topology: Topology): ReadonlySet<Subtopology> {
   const concerned = topology.subtopologies.filter(usesTime).flatMap((
     one,

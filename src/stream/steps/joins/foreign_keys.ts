@@ -1,7 +1,7 @@
 /**
  * Joins the rows of a table with the rows that they reference in another table (KIP-213). Each left row subscribes to
- * the row that it references, and gets a response at once and whenever that row changes. The hash of the left value
- * shows whether a response is stale: the reference may have changed meanwhile.
+ * the row that it references. It gets a response immediately, and again whenever that row changes. The reference may
+ * change in the meantime, so a hash of the left value is used to detect stale responses.
  */
 
 import { changeStep, type View } from "../../dsl/parts.ts";

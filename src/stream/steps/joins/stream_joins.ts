@@ -13,9 +13,9 @@ export type Joiner = (left: any, right: any, key: any) => unknown;
 /** One of the two streams. */
 export interface JoinSide {
   readonly isLeft: boolean;
-  /** Its records, which records of the other side look up. */
+  /** The records of this side, which the other side looks up. */
   readonly store: StoreSpec<TimeStore<unknown, unknown>>;
-  /** Its records without a match so far; null when the join does not need them. */
+  /** The records of this side that have no match yet; null if the join does not need them. */
   readonly unmatched: StoreSpec<TimeStore<unknown, unknown[]>> | null;
   /** How much earlier and later than a record of this side a match may be. */
   readonly beforeMs: number;
@@ -59,8 +59,8 @@ function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatch
 }
 
 /**
- * Passes on the records that can no longer get a match. The search ends after the first record of each side that must
- * still wait. The next search is due when that record's time is over, as in Kafka Streams: this saves searches, and
+ * Passes on the records that can no longer get a match. On each side, the search stops at the first record that must
+ * still wait. As in Kafka Streams, the next search is due when that record's wait is over. This saves searches but
  * delays some records a little.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {

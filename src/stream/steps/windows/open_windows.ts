@@ -12,17 +12,17 @@ export interface WindowState {
   readonly store: StoreSpec<TimeStore<unknown, unknown>>;
   readonly sendsPrevious: boolean;
   /**
-   * Identifies the stream when several share the windows: each has its own stream time, which decides whether its
-   * records are late.
+   * Identifies the stream when several streams share the windows. Each stream has its own stream time, which decides
+   * whether its records are late.
    */
   readonly member?: number;
 }
 
 interface WindowForm {
-  /** How much later than its row's time the last record of a window may be. */
+  /** The maximum distance between the time of a window's row and the window's last record. */
   readonly spanMs: number;
   readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
-  /** Whether a result has the time of the window's end, as sessions do, and not that of its last record. */
+  /** Whether a result is timestamped with the window's end, as for sessions, instead of with its last record. */
   readonly isTimedByEnd: boolean;
 }
 

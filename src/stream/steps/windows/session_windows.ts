@@ -36,7 +36,7 @@ export const aggregatingSessions = (
     let aggregate: unknown = aggregation.initial?.() ?? null;
     const merged: TimeRow<unknown>[] = [];
     for (const session of rows.scan(key, timestamp - gapMs, Infinity)) {
-      // Sessions do not overlap, so all others begin later still.
+      // Stops here: sessions do not overlap, so all remaining sessions begin even later.
       if (session.second > timestamp + gapMs) break;
       merged.push(session);
       aggregate = aggregate === null

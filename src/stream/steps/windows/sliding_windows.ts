@@ -1,7 +1,8 @@
 /**
- * Aggregates over sliding windows. There is a window for each set of records that fit into the difference: one ends with
- * each record (its left window), and one begins right after it (its right window) if others follow in time. Both ends
- * belong to a window. Windows cannot begin before 0, so records before the first difference share the window from 0.
+ * Aggregates over sliding windows. There is a window for each set of records that fit within the time difference. Each
+ * record ends one window (its left window). Another window begins right after the record (its right window) if other
+ * records follow soon enough. Both ends of a window are inclusive. Windows cannot begin before 0, so records with a
+ * timestamp below the difference share the window that begins at 0.
  */
 
 import type { SlidingWindows } from "../../dsl/groups/windows.ts";
@@ -26,7 +27,7 @@ interface Writer {
   readonly differenceMs: number;
   /** Stores a window, and passes the change on. */
   store(record: Incoming, start: number, now: Timed<unknown>): void;
-  /** Adds the record to a window's aggregate, which is null for an empty window, unless the window is closed. */
+  /** Adds the record to a window's aggregate, unless the window is closed. The aggregate of an empty window is null. */
   add(record: Incoming, start: number, former: Timed<unknown>): void;
 }
 

@@ -13,7 +13,10 @@ export interface Timed<V> {
   readonly timestamp: number;
 }
 
-/** The bytes of a value. Text stands for its UTF-8, and a number for its JSON: both are faster and smaller. */
+/**
+ * A serialized value. A string represents its UTF-8 bytes, and a number represents its JSON. Both are faster and
+ * smaller than a byte array.
+ */
 export type Held = Uint8Array | string | number;
 
 export interface Cell {
@@ -21,7 +24,7 @@ export interface Cell {
   readonly timestamp: number;
 }
 
-/** The memory that an array of bytes takes, without its bytes. */
+/** The memory overhead of a byte array, excluding its content. */
 const ARRAY_BYTES = 200;
 
 /** About how much memory a value takes. */

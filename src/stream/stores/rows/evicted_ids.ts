@@ -1,6 +1,6 @@
 /**
- * A Bloom filter of the rows that caches have evicted, so that a new key needs no look-up on disk. Its size is fixed:
- * with too many rows it just stops helping.
+ * A Bloom filter of the rows that caches have evicted, so that a new key needs no look-up on disk. Its size is fixed,
+ * so with too many rows it only becomes ineffective.
  */
 
 export class EvictedIds {

@@ -40,7 +40,7 @@ export class KeyCodec<K> {
   readonly isText: boolean;
   readonly isJson: boolean;
   readonly #form: KeyForm;
-  /** An aggregate looks up a row and writes it next. */
+  /** Caches the last id, because an aggregate looks up a row and then writes the same row. */
   #last: { readonly key: string; readonly id: string } | null = null;
 
   constructor(serde: AnySerde, store: string, form: KeyForm) {
@@ -62,13 +62,10 @@ export class KeyCodec<K> {
     return this.#last.id;
   }
 
-  /**
-   * The id of a key in a changelog. Throws when the key has a window, as keys in the changelog of another program may
-   * have.
-   */
+  /** The id of a key in a changelog. Throws for a windowed key, which can occur in the changelog of another program. */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;
-    // A timestamp after the key begins with a zero byte, which is rare elsewhere.
+    // Checks only keys that may end in a timestamp. A timestamp begins with a zero byte, which is rare elsewhere.
     if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
     // The topic of a table has its keys as their producers wrote them.
     const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);

@@ -18,7 +18,7 @@ interface Cache {
   evict(): void;
 }
 
-/** Counts about how much memory the stores take: those that are in memory, and the caches of those on disk. */
+/** Estimates the memory usage of stores: in-memory stores, and the caches of stores on disk. */
 export class StateMemory {
   readonly limitBytes: number;
   usedBytes = 0;
@@ -36,7 +36,7 @@ export class StateMemory {
     this.evicted = new EvictedIds(Math.min(cacheBytes, DEFAULT_CACHE_BYTES));
   }
 
-  /** Empties the largest caches while all together are too large, so that small stores stay in memory. */
+  /** Empties the largest caches until the total size is within the limit. This way, small stores stay in memory. */
   trimCaches(): void {
     while (this.cachedBytes > this.#cacheBytes) {
       [...this.caches].reduce((one, other) => other.usedBytes > one.usedBytes ? other : one).evict();

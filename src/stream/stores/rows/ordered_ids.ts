@@ -2,7 +2,7 @@
 
 /** The length of a number in an id. */
 export const NUMBER_LENGTH = 7;
-/** The length of what {@link prefixOf} adds. */
+/** The length of the prefix that {@link prefixOf} adds. */
 export const PREFIX_LENGTH = 4;
 /** Sorts after all numbers. */
 export const AFTER_NUMBERS = "\xff";

@@ -1,6 +1,6 @@
 /**
- * Rows in the order of their ids, which all kinds of stores are made of. They are in memory, or in a table on disk with
- * a cache in front. A row that changes several times between two commits is written to the changelog once.
+ * Rows sorted by id; all kinds of stores are built on them. The rows are in memory, or in a table on disk with a cache
+ * in front. A row that changes several times between two commits is written to the changelog once.
  */
 
 import type { Table } from "../../../platform/database.ts";
@@ -18,7 +18,7 @@ interface Entry {
   /** Null for a removal that the changelog or the table still lacks. */
   held: Held | null;
   timestamp: number;
-  /** Whether the changelog, and the table, lack its last change. */
+  /** Whether the row's last change still has to be written to the changelog, and to the table. */
   isUnlogged: boolean;
   isUnsaved: boolean;
   /**
@@ -39,7 +39,7 @@ function newEntry(
 
 /** The memory that an entry and its place in the map take, without the characters of its id and its value. */
 const ENTRY_BYTES = 160;
-/** A table with fewer rows is read when it is attached, and needs no look-up on disk. */
+/** A table with fewer rows than this is loaded completely when it is attached, so it needs no look-ups on disk. */
 const PRELOADED_ROWS = 5_000;
 /** A scan reads few rows first, because most callers want few. */
 const FIRST_PAGE_ROWS = 4;
@@ -70,13 +70,15 @@ export class Rows {
   #entries = new Map<string, Entry>();
   /** Whether all rows are in memory. */
   #isWhole = true;
-  /** The ids of all rows while they are in memory, from the first scan on. */
+  /** The sorted ids of all rows. Built at the first scan, and only if the rows are in memory. */
   #sorted: SortedIds | null = null;
   #unlogged: Entry[] = [];
   #unsaved: string[] = [];
   /** Counts changes, so that a scan knows when its page is outdated. */
   #version = 0;
-  /** The last id that the table did not have: a store often looks for a row twice before it adds it. */
+  /**
+   * Caches the last id that was not found in the table, because a store often looks up a row twice before adding it.
+   */
   #missingId: string | null = null;
   /** This table's number in the filter of evicted ids; null when the table has rows that the filter does not know. */
   #owner: number | null = null;

@@ -1,4 +1,4 @@
-/** The committed offsets of a coordinator as the batches of `__consumer_offsets` that would restore them. */
+/** Encodes the committed offsets of a coordinator as `__consumer_offsets` batches from which they can be restored. */
 
 import { ByteWriter } from "../../../core/bytes/bytes.ts";
 import { offsetCommitRecord } from "../../../coordinator/group/records.ts";
@@ -10,7 +10,10 @@ import { BatchBuilder } from "../../../records/batch_builder.ts";
 /** A batch is closed at about this size: `max.message.bytes` may not be much larger. */
 const BATCH_BYTES = 256 * 1024;
 
-/** A group that changes meanwhile appears in its old or new state; each of its offsets was committed. */
+/**
+ * A group that changes during the encoding appears in its old or its new state. In both cases, each of its offsets was
+ * committed.
+ */
 export async function encodePositions(
   { shard }: Pick<GroupRunner, "shard">,
   { clock, timers }: Pick<Platform, "clock" | "timers">,

@@ -1,7 +1,8 @@
 /**
- * The metadata without secrets that must stay hidden from someone who can only read a bucket. Passwords in configs are
- * omitted because they belong to nodes that a rebuilt cluster does not have, and delegation tokens because they expire
- * anyway. The salted hashes of users (SCRAM) are kept; without them no client could log in to a rebuilt cluster.
+ * Removes from the metadata the secrets that someone with read access to the bucket must not see. Passwords in configs
+ * are omitted because they belong to nodes that a rebuilt cluster does not have. Delegation tokens are omitted because
+ * they expire anyway. The salted hashes of users (SCRAM) are kept; without them no client could log in to a rebuilt
+ * cluster.
  */
 
 import { baseName } from "../../../config/listeners/listener_prefix.ts";

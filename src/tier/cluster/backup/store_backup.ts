@@ -108,8 +108,8 @@ export class StoreBackup {
   }
 
   /**
-   * The log is copied only up to the point where all transactions have ended: another cluster could not end an open
-   * one.
+   * Copies the log only up to the point where all transactions have ended, because another cluster could not end an
+   * open transaction.
    */
   async #copySchemas(): Promise<void> {
     const { broker, platform } = this.#parts;

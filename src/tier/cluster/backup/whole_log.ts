@@ -7,7 +7,7 @@ import { type Loop, runSteps } from "../../../core/work/runner.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import { StoreError } from "../../store/object_store.ts";
 
-/** All batches below `endOffset`. Throws StoreError when they cannot be read, because the log moves or its disk fails. */
+/** Reads all batches below `endOffset`. Throws StoreError if the log is being moved or its disk fails. */
 export async function readWholeLog(log: PartitionLog, endOffset: number, loop: Loop): Promise<Uint8Array> {
   const bytes = new ByteWriter(1024);
   const steps = replayLog(log, (batch) => {

@@ -68,7 +68,7 @@ export async function handOver(node: Handover, platform: Platform): Promise<Stor
     await logs.close({ brokerEpoch: logs.previousBrokerEpoch });
   }
   for (const { offline } of logs.logs()) if (offline !== null) throw offline;
-  // This must follow the closing of the logs, which writes these files in the form that Sluice needs.
+  // This must run after the logs are closed, because closing rewrites these files in Sluice's form.
   await extendCheckpoints(places, platform.disk);
   return places.map(({ stored }) => stored);
 }
@@ -102,7 +102,7 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
   for (const { name, id } of image.topics.byName.values()) {
     if (!asksForTiering(topicConfigs(image, name))) continue;
     for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }), history)) {
-      // Such a segment would be treated as deleted.
+      // Rejects a faulty segment, because it would be treated as deleted.
       const [fault] = stored.faults;
       if (fault !== undefined) {
         throw new UsageError(`cannot hand over while a stored segment is unreadable: ${fault.join(": ")}`);
@@ -122,7 +122,10 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
   return partitions;
 }
 
-/** Only a clean stop leaves logs that need no recovery. A directory with nothing but metadata has no such marker. */
+/**
+ * Requires the marker of a clean stop, because only then do the logs need no recovery. A directory that holds only
+ * metadata has no such marker.
+ */
 function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
   if (clean.length === 0) {
@@ -191,7 +194,10 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
   }
 }
 
-/** In Kafka a log begins with its first stored record, and Kafka finds a segment by the leader epoch of an offset. */
+/**
+ * Extends the checkpoints back to the first stored record. In Kafka a log begins with that record, and a segment is
+ * found by the leader epoch of an offset.
+ */
 async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
   const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);
   for (const place of longer) {

@@ -42,7 +42,7 @@ export function cataloguePartitionOf({ topicId, index }: TieredPartition, count:
   const id = new Uint8Array(16);
   writeUuid(topicId, id);
   const words = new ByteReader(id);
-  // Java's hash of a long, and its Objects.hash of the lower half, the upper half and the index.
+  // Computes Java's hash of each long, then Java's Objects.hash of the lower half, the upper half and the index.
   const [upper, lower] = [words.readInt32() ^ words.readInt32(), words.readInt32() ^ words.readInt32()];
   const key = new ByteWriter(4);
   key.writeInt32([lower, upper, index].reduce((hash, part) => (Math.imul(hash, 31) + part) | 0, 1));
@@ -65,7 +65,7 @@ export class SegmentCatalogue {
     this.#eventsOf(topicId, partition).set(id, event);
   }
 
-  /** The record values that make the catalogue match the segments of a partition in the store. */
+  /** Returns the record values to append, so that the catalogue lists exactly the stored segments of a partition. */
   changesFor(stored: StoredPartition): Uint8Array[] {
     const known = this.#eventsOf(stored.topicId, stored.index);
     const present = new Set<string>([...stored.segments.values()].map(({ id }) => id));

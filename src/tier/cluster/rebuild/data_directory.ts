@@ -1,5 +1,5 @@
 /**
- * Writes a data directory from which a node continues a lost cluster: the metadata log begins with a snapshot, and each
+ * Writes a data directory from which a node continues a lost cluster. The metadata log begins with a snapshot, and each
  * partition begins where its stored records end. The file that marks a node's directory is written last, so that no
  * node starts from an incomplete directory.
  */
@@ -60,7 +60,7 @@ async function writeLogs(
     }
     writeSchemas(cluster, logOf);
     const positions = writePositions(cluster, logOf, platform.clock.wallMs());
-    // A failing or full disk takes a log offline, and nothing else would report that.
+    // Checks for offline logs: a failing or full disk takes a log offline, and nothing else would report it.
     for (const { offline } of logs.logs()) if (offline !== null) throw offline;
     return positions;
   } finally {

@@ -26,8 +26,8 @@ export interface RebuiltPositions {
 }
 
 /**
- * No offset stays beyond the end of its partition: the group would skip the next records there. The retention period of
- * offsets restarts, because nobody could commit meanwhile. Throws {@link DecodeError}.
+ * Caps each offset at the end of its partition; otherwise the group would skip the next records. The retention period
+ * of offsets restarts, because nobody could commit while the cluster was down. Throws {@link DecodeError}.
  */
 export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): RebuiltPositions {
   const rebuilt: Uint8Array[] = [];

@@ -17,12 +17,15 @@ export interface NewHome {
   readonly isAlone?: boolean;
 }
 
-/** More producer ids than a cluster assigns between two backups: no id may be assigned to two producers. */
+/**
+ * Exceeds the number of producer ids that a cluster assigns between two backups, so that no id is assigned to two
+ * producers.
+ */
 const SPARE_PRODUCER_IDS = 1_000_000;
 
 /**
- * The metadata records. The former nodes are no longer registered, but stay replicas: a node that joins with one of
- * their ids and an empty directory gets that node's data.
+ * Yields the metadata records. The former nodes are no longer registered, but remain replicas. So a node that joins
+ * with a former node's id and an empty directory receives that node's data.
  */
 export function* recordsAt(
   home: NewHome,
@@ -47,7 +50,8 @@ export function* recordsAt(
 }
 
 /**
- * As if all replicas had stopped and this one was the last. It becomes the leader, in a new epoch, as soon as it is up.
+ * Assigns the partition as if all replicas had stopped and this node had stopped last. It becomes the leader, in a new
+ * epoch, as soon as it is up.
  */
 function placeAt(
   { nodeId, directoryId, isAlone = false }: NewHome,

@@ -87,8 +87,8 @@ function transactionsOfSurvey({ open }: BatchSurvey): Transactions {
 }
 
 /**
- * A segment holds the producer state at its end, and lists the open transactions that were aborted later. The other
- * open transactions were committed. Without that state, the segment's batches are used instead.
+ * A segment holds the producer state at its end, and lists which of the open transactions were aborted later. The other
+ * open transactions were committed. If the producer state is missing, the segment's batches are used instead.
  */
 async function transactionsAtEnd(
   store: ObjectStore,

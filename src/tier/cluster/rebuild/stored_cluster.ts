@@ -37,7 +37,10 @@ export interface StoredCluster {
   /** The history that wrote to the store last. Only its objects count. */
   readonly history: History;
   readonly partitions: readonly RecoveredPartition[];
-  /** Folders of topics that are missing from the metadata, because they were deleted or too new. */
+  /**
+   * Folders of topics that are missing from the metadata, because the topics were deleted or are newer than the
+   * metadata.
+   */
   readonly unknownFolders: readonly string[];
   /** Batches with committed offsets, by partition of `__consumer_offsets`. */
   readonly positions: ReadonlyMap<number, Uint8Array>;
@@ -57,8 +60,9 @@ export function partitionKey(topicId: Uuid, index: number): string {
 const TOPICS = 8;
 
 /**
- * Reads everything but the batches of complete segments. `wanted` is a cluster id, for a store that several use. Throws
- * {@link UsageError} when there is no such cluster, `StoreError`, and `DecodeError` for damaged objects.
+ * Reads everything except the batches of complete segments. `wanted` selects a cluster by id when several clusters
+ * share the store. Throws {@link UsageError} when there is no such cluster, `StoreError`, and `DecodeError` for corrupt
+ * objects.
  */
 export async function findCluster(
   store: ObjectStore,
@@ -114,7 +118,7 @@ async function readSnapshot(store: ObjectStore, key: string) {
   }
 }
 
-/** For a store that names no history: all its objects count. */
+/** Builds a history for a store that records none. All objects of the store belong to this history. */
 function historyOfObjects(
   backups: readonly StoredObject[],
   partitions: readonly RecoveredPartition[],
@@ -190,7 +194,7 @@ function leaderEpochsIn(
   return epochs;
 }
 
-/** A former leader of a partition may still list it: the later end offset is the correct one. */
+/** Keeps the highest end offset of each partition, because a former leader may still list the partition. */
 async function readEnds(store: ObjectStore, objects: readonly StoredObject[]): Promise<Map<string, number>> {
   const ends = new Map<string, number>();
   for (const { key } of objects) {

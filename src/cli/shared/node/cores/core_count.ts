@@ -12,12 +12,12 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, 
 }
 
 /**
- * Whether the node needs several processes: there will be more than one broker, or removed brokers still have data.
- * Throws {@link UsageError} when the config does not say what happens to that data.
+ * Whether the node needs several processes, because it will run more than one broker or because removed brokers still
+ * have data. Throws {@link UsageError} if the config does not say what should happen to that data.
  */
 export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
   if (!config.get("process.roles").includes("broker")) {
-    // Controllers may share a file with brokers.
+    // Only the flag is an error, because controllers may share a config file with brokers.
     if (config.statics.get("broker.cores")?.origin !== "flag") return false;
     throw new UsageError("--cores requires a node with the broker role");
   }

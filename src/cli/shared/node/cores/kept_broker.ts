@@ -1,4 +1,6 @@
-/** One of several brokers on this machine: its view of the keeper, the process that supervises them. */
+/**
+ * The broker's side of its link to the keeper. The keeper is the process that supervises the brokers on this machine.
+ */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import { messageOf } from "../../../../core/errors.ts";
@@ -23,8 +25,8 @@ export type KeeperWord =
   | "apply";
 
 /**
- * A broker prints this on standard output after it has applied the cluster file, followed by the error in JSON, or by
- * null.
+ * A broker prints this prefix on standard output after it has applied the cluster file. The error follows as JSON, or
+ * null on success.
  */
 export const APPLIED = "applied ";
 
@@ -48,7 +50,7 @@ export class KeptBroker {
   readonly #leaving = Promise.withResolvers<void>();
   readonly #applying = Promise.withResolvers<void>();
 
-  /** The role of this process under a keeper; null without one. */
+  /** Returns the KeptBroker of this process, or null if it does not run under a keeper. */
   static in(process: Process): KeptBroker | null {
     const place = process.env(MEMBER_VARIABLE);
     return place === undefined ? null : new KeptBroker(process, JSON.parse(place) as MemberPlace);

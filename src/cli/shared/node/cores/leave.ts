@@ -11,8 +11,8 @@ import { LEFT } from "./kept_broker.ts";
 import { logsIn } from "./member_data.ts";
 
 /**
- * A marker file in the first directory of a broker that has begun to leave, and has received no new replicas since
- * then.
+ * A marker file in a broker's first directory. It means that the broker has begun to leave, and has received no new
+ * replicas since then.
  */
 const LEAVING = ".sluice_leaving";
 
@@ -38,7 +38,7 @@ export async function stayAfterAll(
   }
 }
 
-/** The delay before the next attempt when the other brokers cannot take its replicas. */
+/** The retry delay when the other brokers cannot take this broker's replicas. */
 const RETRY_MS = 10_000;
 /** How often, and how many times, to check whether the logs of moved partitions are gone. */
 const CHECK_INTERVAL_MS = 100;
@@ -53,7 +53,8 @@ export async function leaveForGood(
   const { platform: { disk, timers } } = context;
   let isStopping = false;
   void run.stopped.then(() => isStopping = true);
-  // The moves continue when this process ends, so hints on how to wait for them are not needed.
+  // Ignores signals here. The moves continue after this process ends, so the user needs no hints on how to wait for
+  // them.
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
   const cluster = node.openClient("sluice-broker");
@@ -69,7 +70,7 @@ export async function leaveForGood(
   try {
     await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
   } catch (error) {
-    // The file matters only if the broker must stay after all.
+    // Only logs a warning, because the marker file matters only if the broker has to stay after all.
     run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
   run.logger.info("moving all replicas to other brokers before leaving the cluster");

@@ -39,7 +39,7 @@ export class Machine {
   readonly #facts = new Map<number, Ready>();
   /** The routes to the brokers, by core. */
   readonly #routes = new Map<number, readonly LocalRoute[]>();
-  /** All brokers have been started. Those that failed are tried again. */
+  /** Whether all brokers have been started once. Brokers that failed are retried. */
   #isStarted = false;
   #isRestarting = false;
   #isStopping = false;
@@ -80,8 +80,8 @@ export class Machine {
   }
 
   /**
-   * Chooses the ports of all brokers, or throws `UsageError`. The first broker starts its stream programs before the
-   * other brokers serve, and the programs get their routes only once.
+   * Chooses the ports of all brokers in advance, or throws `UsageError`. This is needed because the first broker starts
+   * its stream programs before the other brokers serve, and programs get their routes only once.
    */
   #planRoutes(): void {
     const hostName = this.#context.process.hostName();
@@ -100,11 +100,11 @@ export class Machine {
     await Promise.allSettled(missing.map((core) => this.#add(core).start()));
   }
 
-  /** Removes surplus brokers, the last one first, and then their data. */
+  /** Removes surplus brokers in reverse order, and then deletes their data. */
   async shrink(): Promise<void> {
     const { logger } = this.#run;
     for (const [core, member] of [...this.#members].reverse()) {
-      // The configuration may change while one of them leaves.
+      // Checks the wanted count each time, because the configuration may change while a broker leaves.
       if (core <= wantedCores(this.#config, this.#context)) continue;
       await member.leave();
       if (!this.#members.delete(core)) continue;
@@ -116,7 +116,7 @@ export class Machine {
         logger.info("a broker has left the cluster permanently", { core });
         for (const path of kept) logger.warn("keeping logs that are unknown to the cluster", { core, path });
       } catch (error) {
-        // The next start tries it again.
+        // The deletion is retried at the next start.
         const reason = messageOf(error);
         return logger.error("failed to delete the data of a removed broker", { core, reason });
       }
@@ -124,7 +124,7 @@ export class Machine {
     await this.#grow();
   }
 
-  /** Reloads the configuration and restarts one broker after the other, the first one last. */
+  /** Reloads the configuration and restarts the brokers one at a time. The first broker restarts last. */
   async restart(): Promise<void> {
     const { logger, load } = this.#run;
     if (this.#isRestarting || !this.isReady) {
@@ -136,7 +136,7 @@ export class Machine {
       this.#reservePorts();
       logger.info("restarting the brokers one at a time");
       for (const member of [...this.#members.values()].reverse()) {
-        // Brokers that are not serving are being started anyway.
+        // Skips brokers that are not serving, because they are being started anyway.
         if (member.isServing && !this.#isStopping) await member.restart();
       }
       await this.#grow();
@@ -149,7 +149,10 @@ export class Machine {
     }
   }
 
-  /** Stops all brokers in order, the first one last: the others need its controller to hand over their partitions. */
+  /**
+   * Stops all brokers in order. The first broker stops last, because the others need its controller to hand over their
+   * partitions.
+   */
   async stop(): Promise<void> {
     this.#isStopping = true;
     const [first, ...others] = this.#members.values();
@@ -209,7 +212,10 @@ export class Machine {
     if (core === 1 && wish !== null && http !== null) this.#ports.keep(core, wish, http.port);
   }
 
-  /** Sends all brokers the new routes to one broker. Its earlier routes stay until other routes replace them. */
+  /**
+   * Updates the routes to one broker, and sends them to all brokers. An earlier route stays until a new route replaces
+   * it.
+   */
   #route(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>
       routes.some((one) => isSameAddress(one.advertised, old.advertised));

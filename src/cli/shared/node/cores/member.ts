@@ -20,7 +20,7 @@ import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
 
 /** The back-off before a broker that has exited is restarted. */
 const BACKOFF = { firstMs: 100, maxMs: 30_000 };
-/** How much longer than the flush of its logs a graceful stop may take. */
+/** The time that a graceful stop may take in addition to flushing the logs. */
 const STOP_GRACE_MS = 15_000;
 
 export interface MemberParts {
@@ -51,8 +51,8 @@ export class Member {
   /** Resolves when the broker has left its cluster permanently; null unless it was asked to leave. */
   #left: PromiseWithResolvers<void> | null = null;
   /**
-   * Resolves with the error of the cluster file, or null. The field is null unless the broker was asked to apply the
-   * file.
+   * Resolves with the error from applying the cluster file, or with null on success. The field itself is null unless
+   * the broker was asked to apply the file.
    */
   #applied: PromiseWithResolvers<string | null> | null = null;
   /** Settles the next time that the broker serves. */
@@ -69,8 +69,9 @@ export class Member {
   }
 
   /**
-   * Starts the process, and restarts it whenever it ends. Resolves when it is ready, and throws when the first start
-   * fails. The first broker is not restarted in that case: it has the configured ports, and the others need it.
+   * Starts the process, and restarts it whenever it ends. Resolves when the broker is ready, and throws if its initial
+   * start fails. After such a failure the first broker is not restarted, because it has the configured ports and the
+   * others need it.
    */
   async start(): Promise<void> {
     const { platform, closeTimeoutMs, logger } = this.#parts;
@@ -85,7 +86,10 @@ export class Member {
     await this.#next.promise;
   }
 
-  /** Stops the broker cleanly and starts it again; resolves when it serves, or is stopped in the meantime. */
+  /**
+   * Stops the broker cleanly and starts it again. Resolves when the broker serves again, or when it is stopped in the
+   * meantime.
+   */
   async restart(): Promise<void> {
     this.#next = Promise.withResolvers();
     this.#supervisor?.restart();
@@ -118,7 +122,7 @@ export class Member {
     void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
   }
 
-  /** Stops it cleanly after `turn` has resolved. From now on it is not restarted. */
+  /** Stops the broker cleanly after `turn` has resolved. Automatic restarts are disabled immediately. */
   async stop(turn?: Promise<unknown>): Promise<void> {
     this.#supervisor?.retire();
     if (turn !== undefined) await turn;
@@ -143,7 +147,7 @@ export class Member {
     this.#child = process.startAgain(process.args, { [MEMBER_VARIABLE]: JSON.stringify(place) });
     const child = withOutput(this.#child, {
       stdout: (line) => this.#onLine(line),
-      // A slow reader blocks the broker's own output, which limits the buffered data.
+      // Applies backpressure: a slow reader blocks the broker's output, which limits the buffered data.
       stderr: (line) => process.stderr.write(encodeUtf8(`${line}\n`)).catch(() => {}),
     });
     const ended = child.ended.finally(() => {

@@ -17,12 +17,15 @@ export function directoriesOf(config: BrokerConfig): readonly string[] {
   return config.get("log.dirs") ?? config.get("log.dir");
 }
 
-/** The directory of another broker that corresponds to the first one's `directory`. */
+/** Maps a `directory` of the first broker to the corresponding directory of another broker. */
 export function memberDirectory(directory: string, core: number): string {
   return core === 1 ? directory : `${directory}/${MEMBERS}/${core}`;
 }
 
-/** The brokers, other than the first, that have subdirectories in the directories of a config, in ascending order. */
+/**
+ * Finds the additional brokers that have subdirectories in the configured directories. Returns their numbers in
+ * ascending order.
+ */
 export function otherCores(config: BrokerConfig, disk: Disk): readonly number[] {
   return coresIn(config.get("metadata.log.dir") ?? directoriesOf(config)[0]!, disk);
 }
@@ -56,7 +59,8 @@ export async function removeData(config: BrokerConfig, core: number, disk: Disk)
       kept.push(nameOfKept(directory, disk));
       disk.rename(directory, kept.at(-1)!);
     }
-    // Apache Kafka does not open a log directory with subdirectories that are not partitions.
+    // Removes the empty parent directory, because Apache Kafka does not open a log directory with subdirectories that
+    // are not partitions.
     if (disk.exists(`${home}/${MEMBERS}`) && disk.list(`${home}/${MEMBERS}`).length === 0) {
       disk.remove(`${home}/${MEMBERS}`);
     }

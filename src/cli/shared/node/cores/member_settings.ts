@@ -14,7 +14,7 @@ export type MemberSettings = Readonly<Record<string, string | null>>;
 
 /** The settings of a broker process, as JSON in an environment variable. */
 export interface MemberPlace {
-  /** The first broker is 1: it is the node that would exist without the others. */
+  /** The broker's number on this machine. Number 1 is the node that would also exist without the others. */
   readonly core: number;
   readonly settings: MemberSettings;
   /** Whether the configuration includes this broker; otherwise it will be asked to leave. */
@@ -38,7 +38,7 @@ export function withSettings(config: BrokerConfig, settings: MemberSettings): Br
   return new BrokerConfig(statics);
 }
 
-/** The first broker has the configuration as it is, with the ports that the system has chosen for it. */
+/** The first broker uses the configuration unchanged, plus the ports that the system has chosen for it. */
 export function firstSettings(config: BrokerConfig, ports: Ports): MemberSettings {
   const settings: Record<string, string | null> = {};
   if (config.get("ephemeral")) {
@@ -63,7 +63,8 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
     port: ports.of(core, one),
   }));
   const advertised = listeners.flatMap(({ name, address, advertised, port }) =>
-    // Users who forward ports forward this many in a row; ports chosen by the system cannot be forwarded.
+    // Shifts the advertised port by as much as the listening port, because users forward consecutive ports. Ports
+    // chosen by the system cannot be forwarded.
     advertised === null || address.port === 0
       ? []
       : [`${name}://${formatAddress({ ...advertised, port: advertised.port + port - address.port })}`]

@@ -1,6 +1,6 @@
 /**
- * The ports of a machine's brokers. The first broker has the configured ports, which every client can use to bootstrap;
- * the others have the next free ports above them. All brokers keep their ports when they restart.
+ * The ports of a machine's brokers. The first broker has the configured ports, which every client can use to bootstrap.
+ * The other brokers have the next free ports above those. All brokers keep their ports when they restart.
  */
 
 import { UsageError } from "../../../../core/errors.ts";

@@ -1,4 +1,4 @@
-/** How the brokers of a machine reach each other, whatever they advertise. */
+/** The routes by which the brokers of a machine reach each other, regardless of their advertised addresses. */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import {

@@ -14,7 +14,7 @@ export interface Subscriber {
   readonly before: Assignment;
 }
 
-/** Gives each partition of the subscribed topics to one subscriber; the result has an entry for each of them. */
+/** Assigns each partition of the subscribed topics to one subscriber. The result has an entry for every subscriber. */
 export type Assignor = (
   subscribers: readonly Subscriber[],
   countOf: (topicId: Uuid) => number,
@@ -24,7 +24,7 @@ export type Assignor = (
 const uniform: Assignor = (subscribers, countOf) => {
   const shares = subscribers.map((subscriber) => new Share(subscriber));
   const sharesOf = new Map<Uuid, readonly Share[]>();
-  // Subscribers to the same topics have the same set.
+  // Subscribers to the same topics share one `topicIds` object, so it can serve as the grouping key.
   for (const [topicIds, alike] of Map.groupBy(shares, ({ subscriber }) => subscriber.topicIds)) {
     for (const topicId of topicIds) {
       const others = sharesOf.get(topicId);
@@ -109,12 +109,16 @@ class Share {
   }
 }
 
-/** Moves partitions until no member has two more partitions than another member that could take one of them. */
+/**
+ * Moves partitions until they are balanced: no member has two more partitions than another member that could take one
+ * from it.
+ */
 function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Share>>): void {
   const sharings = new Set(byTopic.values());
   for (let isLevel = false; !isLevel;) {
     isLevel = true;
-    // The giver keeps more than the receiver had, so the minimum only grows.
+    // After a move, the giving member still has more partitions than the receiving member had before. So the minimum
+    // never decreases.
     const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
     for (const share of shares.toSorted((one, other) => other.size - one.size)) {
       while (share.size >= least + 2 && share.giveOne(byTopic)) {

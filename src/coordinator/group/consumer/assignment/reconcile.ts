@@ -1,6 +1,7 @@
 /**
- * Moves a member step by step from its current to its target assignment (KIP-848): first it gives up partitions that
- * others need, then it gets free ones, and the rest when their owners have given them up.
+ * Moves a member step by step from its current to its target assignment (KIP-848). First the member revokes the
+ * partitions that other members need. Then it gets the free partitions. It gets the remaining partitions after their
+ * owners have revoked them.
  */
 
 import type { Uuid } from "../../../../core/ids.ts";
@@ -28,7 +29,7 @@ export interface Goal {
   isOwned(topicId: Uuid, partition: number): boolean;
 }
 
-/** The member after its next step; the same object when there is none. */
+/** Returns the member's state after its next reconciliation step, or the same object if no step is possible. */
 export function reconcile(member: ConsumerMember, goal: Goal): ConsumerMember {
   const mayGoOn = member.state !== MemberState.UNREVOKED || !holdsAny(goal.held, member.revoking);
   const isBehind = member.state !== MemberState.STABLE || member.epoch !== goal.epoch;

@@ -2,7 +2,7 @@
 
 export class Sharing<Share extends { readonly size: number }> {
   readonly #shares: readonly Share[];
-  /** The smallest share, and the first index that may have it. */
+  /** The size of the smallest share, and the first index at which a share of that size may be. */
   #least = 0;
   #from: number;
 
@@ -12,7 +12,10 @@ export class Sharing<Share extends { readonly size: number }> {
     this.#from = shares.length;
   }
 
-  /** The first of the smallest shares. Skipped ones are checked again when there are no others as small. */
+  /**
+   * Returns the first of the smallest shares. Shares that were skipped are checked again when no share of that size is
+   * left.
+   */
   smallest(): Share {
     while (true) {
       for (; this.#from < this.#shares.length; this.#from++) {
@@ -24,7 +27,7 @@ export class Sharing<Share extends { readonly size: number }> {
     }
   }
 
-  /** Must be called when a share may have become smaller than the smallest one was. */
+  /** Must be called when a share may have shrunk below the previous minimum. */
   forget(): void {
     this.#from = this.#shares.length;
   }

@@ -134,11 +134,11 @@ export function downgrade(
   );
   // A classic group stores all members in one record; in a consumer group each member has its own records.
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
-  // No leader made these assignments, and they may omit partitions. The record names no leader, so that a coordinator
-  // that loads it rebalances too.
+  // These assignments do not come from a leader, and may omit partitions. The record therefore names no leader, so that
+  // a coordinator that loads it also starts a rebalance.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
-    // The log has refused the records.
+    // The group is still in place if the log has rejected the records.
     if (shard.groups.get(groupId) === group) return;
     shard.putGroup(classic);
     for (const member of classic.members.values()) shard.armSession(member);

@@ -37,7 +37,8 @@ export function joinConsumerGroup(
   }
   if (topics === null) return answer(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   const memberId = request.memberId === "" ? shard.newMemberId(context.clientId) : request.memberId;
-  // KIP-394: a client that joins again with the id is recognized if the first response was lost.
+  // Gives the client a member id first (KIP-394). If a later response is lost, the client retries with that id and is
+  // recognized.
   if (request.memberId === "" && instanceId === null && context.apiVersion >= 4) {
     return answer(ErrorCode.MEMBER_ID_REQUIRED, memberId);
   }
@@ -47,7 +48,8 @@ export function joinConsumerGroup(
   if (typeof admitted === "number") return answer(admitted);
   if (isRefusal(admitted)) return answer(admitted.errorCode);
   const held = withIds(subscription.ownedPartitions ?? [], topics);
-  // The member was removed, and other members may own its partitions now, so it must give them up first.
+  // The member was removed from the group, so other members may own its partitions now. It must revoke them before it
+  // can join.
   if (admitted.isNew && admitted.replaces === null && held.length > 0) {
     return answer(ErrorCode.UNKNOWN_MEMBER_ID);
   }
@@ -84,7 +86,7 @@ export function joinConsumerGroup(
   else shard.write(groupId, records, onSettled);
 }
 
-/** Whether the classic members have a protocol in common with one that joins. */
+/** Whether a joining member supports a protocol that the group's classic members also support. */
 function sharesProtocol(group: ConsumerGroup, protocols: readonly MemberProtocol[]): boolean {
   const offers = group.classicMembers.map(({ classic }) => classic!.protocols);
   return protocols.some(({ name }) => offers.every((offered) => offered.some((one) => one.name === name)));
@@ -136,13 +138,14 @@ export function beatInConsumerGroup(
   if (typeof member === "number") return member;
   keepAlive(shard, group, member);
   const isAlone = group.classicMembers.length === group.members.size;
-  // The last member of the consumer protocol was a static one that came back with the classic protocol.
+  // Downgrades the group if its last consumer-protocol member was a static member that has rejoined with the classic
+  // protocol.
   if (isAlone && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
     return ErrorCode.REBALANCE_IN_PROGRESS;
   }
   const isBehind = member.epoch < group.assignmentEpoch || member.state === MemberState.UNREVOKED ||
     (member.state === MemberState.UNRELEASED && !isWaiting(group, member)) ||
-    // No member of the consumer protocol is left whose heartbeat would assign the partitions.
+    // Normally the heartbeat of a consumer-protocol member assigns the partitions, but no such member is left.
     (isAlone && group.epoch > group.assignmentEpoch);
   if (!isBehind) return ErrorCode.NONE;
   awaitRejoin(shard, group, member);

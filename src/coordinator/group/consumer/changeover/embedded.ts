@@ -1,4 +1,7 @@
-/** The subscriptions and assignments of the classic protocol, which the coordinator handles in place of a leader. */
+/**
+ * Reads and writes the subscriptions and assignments of the classic protocol. The coordinator does this in place of a
+ * group leader.
+ */
 
 import { ByteReader, ByteWriter } from "../../../../core/bytes/bytes.ts";
 import { DecodeError } from "../../../../core/errors.ts";
@@ -15,8 +18,8 @@ import type { Owned } from "../consumer_group.ts";
 import type { NamedPartitions } from "../assignment/reconcile.ts";
 
 /**
- * Null when the bytes are not such a message. An unknown newer version begins with the fields of the newest known
- * version.
+ * Decodes a message; null if the bytes are invalid. An unknown newer version is read as the newest known version,
+ * because it begins with the same fields.
  */
 function decode<M extends Message>(message: M, bytes: Uint8Array): Decoded<M> | null {
   try {

@@ -46,7 +46,7 @@ export function patternRecord(
   return {
     type: "pattern",
     key: { groupId, regularExpression: pattern },
-    // In Kafka this is the metadata's version; Kafka looks the topics up again after a take-over.
+    // In Kafka, `version` is the version of the metadata. Kafka looks the topics up again when it takes over the group.
     value: { topics: [...topics], version: 0, timestamp: timestampMs },
   };
 }
@@ -167,7 +167,10 @@ function applyCurrent(
   });
 }
 
-/** Before Kafka 4.3 the assignment epochs were not stored. The member epoch is at least as new as any of them. */
+/**
+ * Before Kafka 4.3 the assignment epochs were not stored. The member epoch replaces them, because it is at least as new
+ * as any of them.
+ */
 function readPartitions(
   topics: ConsumerGroupCurrentMemberAssignmentValue["assignedPartitions"],
   memberEpoch: number,

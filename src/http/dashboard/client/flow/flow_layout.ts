@@ -1,6 +1,6 @@
 /**
  * The layout of the flow diagram: producers on the left, topics with their partitions in the middle, groups on the
- * right. Heights are proportional to records per second, but nothing is too thin to be seen.
+ * right. Heights are proportional to records per second, with a minimum height so that everything stays visible.
  */
 
 import { sum } from "../../../../core/collections/lists.ts";
@@ -170,7 +170,7 @@ function bandsOf(
   return bands;
 }
 
-/** Places along the side of a box, from its top. */
+/** Allocates positions along the side of a box, from top to bottom. */
 class Slots {
   #next: number;
   readonly #end: number;

@@ -34,7 +34,7 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
 /** A topic, a broker or all brokers. */
 interface Owner {
   readonly address: string;
-  /** The `source` of the configs that are set for this owner, and its label. */
+  /** The `source` value of configs that are set on this owner itself, and the label to show for that source. */
   readonly source: string;
   readonly words: string;
 }
@@ -105,9 +105,9 @@ function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => v
   );
 }
 
-/** The configs of an owner, its own first. `children` stand beside the search field. */
+/** The configs of an owner; those set on the owner itself come first. `children` are shown next to the search field. */
 export function ConfigTable({ owner, children }: { owner: Owner; children?: ComponentChildren }) {
-  // A new layout shows that the brokers have learned of a change.
+  // Reloads on each new layout, because a new layout means that the brokers have received a change.
   const configs = useAnswer<Configs>(`${owner.address}?documentation=true`, { after: layout.value?.version });
   const filter = useAddress("find");
   const rank = ({ source }: Config) => source === owner.source ? 0 : source === "default" ? 2 : 1;

@@ -46,7 +46,7 @@ function Instances({ programs }: { programs: readonly Program[] }) {
   );
 }
 
-/** The instances of all programs, or `only` of one; nothing for a user who may not see programs. */
+/** Shows the instances of all programs, or of the program `only`. Shows nothing to a user who may not see programs. */
 export function Programs({ only }: { only?: string }) {
   const programs = usePrograms().answer?.programs ?? [];
   return <Instances programs={programs.filter(({ name }) => (only ?? name) === name)} />;

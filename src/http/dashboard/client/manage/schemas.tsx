@@ -39,12 +39,15 @@ interface Version {
 
 const typeOf = ({ schemaType = "AVRO" }: Version) => SCHEMA_TYPES[schemaType] ?? schemaType;
 
-/** Registries store JSON in one line. */
+/** Formats a JSON schema over several lines, because registries store it as one line. */
 function linesOf({ schema }: Version): string {
   return `${(isJson(schema) ? prettyJson(schema).map(({ text }) => text).join("") : schema).trimEnd()}\n`;
 }
 
-/** Registers a schema: under a new subject, or as the version after `latest`, whose references it keeps. */
+/**
+ * Registers a schema, either under a new subject or as the next version after `latest`. A next version keeps the
+ * references of `latest`.
+ */
 function RegisterDialog(
   { latest, onDone, onClose }: { latest?: Version; onDone: (subject: string) => void; onClose: () => void },
 ) {

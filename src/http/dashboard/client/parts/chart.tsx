@@ -29,12 +29,12 @@ export interface ChartProps {
   readonly filled?: boolean;
 }
 
-/** The time range in seconds that is drawn while there is little data. */
+/** The minimum time range of a chart in seconds. Applies while there is little data. */
 const LEAST_S = 45;
 const spans = [[60, "1 h"], [15, "15 min"], [3, "3 min"]] as const;
 const LONGEST = spans[0][0];
 
-/** The time range of the charts in minutes, from the address; it holds for all charts of a screen. */
+/** The time range of the charts in minutes, read from the URL. It applies to all charts of a screen. */
 function shownMinutes(): number {
   const said = Number(route.value.query.get("last"));
   return spans.find(([minutes]) => minutes === said)?.[0] ?? LONGEST;
@@ -64,7 +64,7 @@ const stepSizes = {
   whole: Array.from({ length: 12 }, (_, power) => [1, 2, 5].map((step) => step * 10 ** power)).flat(),
 };
 
-/** The values in words, beside the colours: those under the pointer, or the newest. */
+/** Shows each line's value as text next to its colour: the value under the pointer, or else the newest value. */
 function Legend(
   { lines, format, pointed }: Pick<ChartProps, "lines" | "format"> & { pointed: Signal<number | null> },
 ) {
@@ -86,7 +86,10 @@ function Legend(
 
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
-  /** The plot and the lines that it was created for: the next rendering's lines may arrive before its plot. */
+  /**
+   * Keeps the plot together with the lines that it was created for, because new lines may arrive before the new plot is
+   * created.
+   */
   const drawn = useRef<{ readonly plot: uPlot; readonly lines: readonly Line[] } | null>(null);
   const pointed = useSignal<number | null>(null);
   const shape = lines.map(({ series }) => series).join("|");
@@ -102,7 +105,7 @@ export function Chart({ title, lines, format, height = 150, filled = true, steps
       );
       drawn.current = { plot, lines };
     };
-    // Subscribing draws it for the first time.
+    // `subscribe` calls `make` at once, which draws the chart for the first time.
     const stopColours = colours.subscribe(make);
     const observer = new ResizeObserver(() => {
       if (element.clientWidth > 0) drawn.current?.plot.setSize({ width: element.clientWidth, height });

@@ -117,7 +117,10 @@ export function ConfirmButton(
   );
 }
 
-/** Deletes the resource at an address after the user has typed its name, and opens the list of the remaining ones. */
+/**
+ * Deletes the resource at `address` after the user has typed its name, and then opens the list of the remaining
+ * resources.
+ */
 export function DeleteDialog(
   { title, name, address, list, onClose, children }: {
     title: string;

@@ -42,7 +42,7 @@ export function TextField(
     <Field id={id} label={label} hint={hint} class={look}>
       <input
         {...input}
-        // Preact has an attribute type for each input type, but no common one.
+        // The cast is needed because Preact has an attribute type for each input type, but no common type.
         type={type as "text"}
         id={id}
         class="input"

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The value of a record: pretty where it is JSON, plain where it is text, base64 where it is neither. */
+/** Shows the value of a record: JSON is pretty-printed, other text is shown as it is, and anything else as base64. */
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";

@@ -75,7 +75,7 @@ export function ColumnTable<T>(
 }
 
 export interface SortableColumn<T> extends Head {
-  /** Its name in the address. */
+  /** The column's name in the URL. */
   readonly id: string;
   /** The value to sort by. */
   value(row: T): string | number;
@@ -84,8 +84,8 @@ export interface SortableColumn<T> extends Head {
 }
 
 /**
- * A table that is sorted by its column headers. The URL holds the order, such as `-lag` for the largest lag first;
- * `order` is the default. Numbers start with the largest.
+ * A table that the user sorts with its column headers. The URL holds the sort order, such as `-lag` for the largest lag
+ * first; `order` is the default. Numeric columns sort in descending order first.
  */
 export function SortedTable<T>(
   { rows, columns, order, most = Infinity, ...others }: RowsProps<T> & {

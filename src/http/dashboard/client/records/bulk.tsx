@@ -18,7 +18,7 @@ import { storedRecord } from "./stored_record.ts";
 
 /** The most characters of an export, which the browser holds in memory. */
 const MAX_EXPORT_LENGTH = 1_000_000_000;
-/** The characters of records in one request, unless a single record is larger. */
+/** The maximum total length of the records in one request, in characters. A single larger record may exceed it. */
 const REQUEST_LENGTH = 250_000;
 
 /** Runs a search to its end, or until the dialog closes, and shows its progress. */

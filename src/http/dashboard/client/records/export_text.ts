@@ -4,7 +4,10 @@ import { printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { fieldOf, storedRecord, textOf } from "./stored_record.ts";
 
-/** A cell of CSV (RFC 4180). A spreadsheet would run text that begins like a formula, so that gets an apostrophe. */
+/**
+ * Formats a CSV cell (RFC 4180). Text that begins like a formula gets a leading apostrophe, because a spreadsheet would
+ * execute it.
+ */
 function cellOf(text: string): string {
   const isFormula = /^(\s*[=+\-@]|[\t\r\n])/.test(text) && !/^-\d+(\.\d+)?$/.test(text);
   // The quotes also keep the cell whole where the separator is a semicolon.

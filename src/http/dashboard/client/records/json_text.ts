@@ -13,7 +13,7 @@ export interface Token {
 const MAX_CHARACTERS = 200_000;
 const lexemes = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|true|false|null|[{}[\],:]|\s+/gy;
 
-/** Whether a text is a JSON object or list, or any other value that is worth more than its plain text. */
+/** Whether a text is a JSON object or list that can be formatted. */
 export function isJson(text: string): boolean {
   if (text.length > MAX_CHARACTERS || !/^\s*[[{]/.test(text)) return false;
   try {

@@ -8,7 +8,10 @@ import { path, request } from "../api.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";
 import { followTopic } from "./tail.ts";
 
-/** The number of matches after which a search pauses, and the number in one step of an export. */
+/**
+ * The page sizes: the number of matches after which a search pauses, and the number of matches in one step of an
+ * export.
+ */
 const PAGE = 50;
 const BULK_PAGE = 2_000;
 
@@ -103,7 +106,7 @@ export class RecordSearch {
   #page = PAGE;
   #stop = new AbortController();
 
-  /** `query` has the parameters of the address, as {@link inAddress} writes them. */
+  /** `query` holds the URL parameters, as {@link inAddress} writes them. */
   constructor(topic: string, query: URLSearchParams) {
     this.topic = topic;
     for (const name of [...TERMS, "partition", "from", "offset"] as const) {
@@ -137,7 +140,7 @@ export class RecordSearch {
     return JSON.stringify({ ...this.#terms, ...this.#range }) !== JSON.stringify(this.#query);
   }
 
-  /** Starts again with the current form; each of the `partitions` gets a place on the first page. */
+  /** Restarts the search with the current form. The first page has room for a record from each of the `partitions`. */
   async start(partitions: number): Promise<void> {
     this.stop();
     const terms = this.#terms;
@@ -204,7 +207,7 @@ export class RecordSearch {
   }
 
   async #follow(terms: Query, stop: AbortSignal): Promise<void> {
-    // Browsers hide the reason why a stream was refused; an empty search shows it.
+    // Browsers hide the reason why a stream was rejected. So this runs an empty search, which reports the reason.
     await new SearchSteps(this.topic, { ...terms, from: "latest" }).next(1, stop);
     await new Promise((resolve, reject) => {
       stop.addEventListener("abort", resolve);

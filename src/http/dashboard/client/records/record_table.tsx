@@ -17,7 +17,10 @@ function preview(text: string | null): string {
   return visibleLines((text ?? "null").slice(0, PREVIEW).replaceAll("\r\n", "\n"));
 }
 
-/** Whether a click was meant for the row, and not for a button in it or to select text for copying. */
+/**
+ * Whether a click was meant for the row itself. False for a click on a button in the row, and for a click that selects
+ * text.
+ */
 function isForRow(event: MouseEvent): boolean {
   const isMarking = getSelection()?.isCollapsed === false;
   return !isMarking && (event.target as Element).closest("button, a") === null;

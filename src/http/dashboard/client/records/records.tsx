@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** The records of a topic: a search from the newest, an offset or a time, or the records that arrive. */
+/**
+ * The records screen of a topic. It searches from the newest record, an offset or a time, or follows new records as
+ * they arrive.
+ */
 
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";

@@ -71,7 +71,10 @@ export async function sendRecords(
   );
 }
 
-/** A key or value in a text field: decoded where a schema can write it again, else as stored. */
+/**
+ * A key or value for editing in a text field. It is decoded if a schema can encode it again; otherwise it is shown as
+ * stored.
+ */
 function usePart(record: StoredRecord, part: "key" | "value") {
   const schema = record[`${part}Schema`];
   const base64 = record[`${part}Base64`];

@@ -46,7 +46,10 @@ export function columnsIn(text: string): string[] {
   return [...new Set(text.split(",").map((one) => one.trim()).filter((one) => one !== ""))];
 }
 
-/** The field at a path as text; empty when it is missing. A path without `key.` or `headers.` is in the value. */
+/**
+ * Returns the field at a path as text; empty if it is missing. A path without the prefix `key.` or `headers.` refers to
+ * the record's value.
+ */
 export function fieldOf(record: StoredRecord, path: string): string {
   const [, part = "value", rest = ""] = /^(?:(key|value|headers)\.)?(.*)$/s.exec(path)!;
   if (part === "headers") {

@@ -7,7 +7,10 @@ import { type StoredRecord, storedRecord } from "./stored_record.ts";
 
 /** The number of records that are kept. */
 const MAX_KEPT = 200;
-/** How often the page shows new records, in milliseconds: a busy topic has more than anybody can read. */
+/**
+ * How often the page shows new records, in milliseconds. A busy topic produces records faster than anybody can read
+ * them.
+ */
 const UPDATE_INTERVAL_MS = 250;
 
 export interface TailOptions {

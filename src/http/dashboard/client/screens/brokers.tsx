@@ -17,7 +17,10 @@ export function BrokerState({ broker: { isFenced, isStopping } }: { broker: Brok
   return <Chip tone="good">Serves</Chip>;
 }
 
-/** Size and available space as in `df`. The used space is not shown, because systems reserve a part. */
+/**
+ * Shows size and available space, as `df` does. The used space is not shown, because file systems reserve part of the
+ * disk.
+ */
 function Disks({ broker: { id, dataBytes } }: { broker: BrokerView }) {
   const disks = (storage.value?.disks ?? []).filter((one) => one.broker === id && one.totalBytes > 0);
   return (
@@ -37,7 +40,7 @@ function Disks({ broker: { id, dataBytes } }: { broker: BrokerView }) {
   );
 }
 
-/** A number of partitions, and how many more there are of internal topics. */
+/** Shows a partition count, and separately the count for internal topics. */
 function Partitions({ label, own, internal }: { label: string; own: number; internal: number }) {
   return (
     <div>

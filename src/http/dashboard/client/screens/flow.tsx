@@ -37,7 +37,7 @@ function Band({ band: { rate: now, thickness, from, to } }: { band: FlowBand }) 
   );
 }
 
-/** A name above a box; `end` sets it against the right edge. */
+/** A label above a box; `end` aligns it to the right. */
 function Label(
   { box, text, note, end }: { box: FlowBox; text: string; note: string | null; end?: boolean },
 ) {

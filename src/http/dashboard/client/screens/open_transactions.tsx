@@ -1,5 +1,7 @@
 /** @jsxImportSource preact */
-/** Long-running open transactions, and the committed reads that wait for them; nothing while there are none. */
+/**
+ * Shows long-running open transactions, and the read_committed reads that they block. Shows nothing if there are none.
+ */
 
 import type { BlockedPartition } from "../../../../admin/open_transactions.ts";
 import type { TransactionPicture } from "../../picture.ts";
@@ -36,7 +38,7 @@ function Name({ transaction: { transactionalId, producerId } }: { transaction: T
   );
 }
 
-/** Of one topic, or of all. */
+/** Shows the open transactions of `topic`, or of all topics. */
 export function OpenTransactions({ topic }: { topic?: string }) {
   const nowMs = pulse.value?.atMs ?? 0;
   const open = transactions.value.flatMap((one) => {

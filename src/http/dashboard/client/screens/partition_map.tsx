@@ -1,5 +1,7 @@
 /** @jsxImportSource preact */
-/** A map of partitions and brokers: a row for each topic, a column for each broker, a gate for each replica. */
+/**
+ * A map of partitions and brokers: a row for each topic, a column for each broker, and a gate symbol for each replica.
+ */
 
 import { plural } from "../format.ts";
 import { Empty, Panel } from "../parts/basics.tsx";

@@ -5,7 +5,7 @@ import { useEffect } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
 import { request } from "../api.ts";
 
-/** The delay in milliseconds between the controller's acknowledgement of a change and the brokers learning of it. */
+/** The time in milliseconds that brokers need to learn of a change after the controller has acknowledged it. */
 const SETTLE_MS = 700;
 
 interface AskOptions {

@@ -63,7 +63,7 @@ function open(): void {
     stream.close();
     if (source !== stream) return;
     source = null;
-    // The first failure may only mean that another node takes over the same address.
+    // The first failure is not shown as a lost connection, because another node may be taking over the same address.
     const isFirst = failures++ === 0;
     if (!isFirst) connection.value = "lost";
     const waitMs = isFirst ? FIRST_RETRY_MS : RETRY_MS;
@@ -89,7 +89,7 @@ function takePulse(next: Pulse): void {
   batch(() => {
     connection.value = "live";
     problem.value = null;
-    // During an upgrade an older node, which sends no lags, may answer.
+    // During an upgrade the response may come from an older node, which sends no lags.
     if (next.groups !== null) {
       groups.value = next.groups.map((one) => ({ ...one, ends: one.ends ?? [], lags: one.lags ?? [] }));
     }
@@ -130,7 +130,7 @@ async function loadPast(): Promise<void> {
     history.fill(await response.json() as Past);
     beat.value++;
   } catch {
-    // The charts then start now, as on a new node.
+    // Without the history, the charts start from now, as they do on a new node.
   }
 }
 
@@ -142,6 +142,7 @@ export async function loadSession(): Promise<void> {
     session.value = await response.json() as Session;
     hasRegistry.value = session.value.remote?.hasRegistry ?? true;
   } catch {
-    // The stream shows that the server is gone; only the laboratory is missing.
+    // The error can be ignored. The event stream already reports a lost server, and without a session only the
+    // laboratory is missing.
   }
 }

@@ -65,7 +65,7 @@ export function noteInAddress(values: Readonly<Record<string, string | null>>): 
   route.value = { path, query };
 }
 
-/** A text that is stored in the address under `name`, unless it has its default value. */
+/** A text signal that is stored in the URL under `name`. The default value is left out of the URL. */
 export function useAddress(name: string, usual = ""): Signal<string> {
   return useNoted(name, usual, { read: (text) => text ?? usual, write: (value) => value });
 }
@@ -81,7 +81,8 @@ function useNoted<T>(
   { read, write }: { read(text: string | null): T; write(value: T): string },
 ): Signal<T> {
   const value = useSignal(read(route.peek().query.get(name)));
-  // Navigation first, then the choice on the screen.
+  // The order matters: the first effect applies navigation to the value, and the second writes the user's choice to the
+  // URL.
   useSignalEffect(() => {
     value.value = read(route.value.query.get(name));
   });

@@ -39,8 +39,8 @@ export function startTheme(): void {
 }
 
 /**
- * A colour of the style sheet, such as `--water`. The build has replaced light-dark(), so a canvas understands the
- * value.
+ * Reads a colour from the style sheet, such as `--water`. A canvas can use the value, because the build has replaced
+ * light-dark().
  */
 export function colour(name: string): string {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim();

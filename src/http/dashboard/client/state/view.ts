@@ -63,7 +63,7 @@ export interface GroupView extends GroupPicture {
 export const topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
 export const groupViews = computed(() => groupsOf(groups.value));
-/** Topics without offsets and sizes: they change with the layout, not with every pulse. */
+/** The topics without their offsets and sizes. This value changes only with the layout, not with every pulse. */
 export const topicShapes = computed(() => topicsOf(layout.value, null, null));
 /** The partitions of {@link topicShapes}. */
 export const partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
@@ -159,7 +159,7 @@ function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
   }));
 }
 
-/** `3 topics and 1 internal`: the users' topics, and those that Kafka creates itself. */
+/** Formats a count such as `3 topics and 1 internal`: the users' topics, and the topics that Kafka creates itself. */
 export function withInternal(one: string, things: readonly { readonly isInternal: boolean }[]): string {
   const internal = things.filter(({ isInternal }) => isInternal).length;
   return `${plural(things.length - internal, one)}${

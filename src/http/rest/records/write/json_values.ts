@@ -1,6 +1,6 @@
 /**
- * Bytes in JSON, in the same form as `sluice produce` and `sluice consume` with `--format json`: a string stands for
- * its UTF-8 bytes, any other value for its JSON text; bytes that are not text are base64 in another field.
+ * Represents bytes in JSON, as `sluice produce` and `sluice consume` do with `--format json`. A string stands for its
+ * UTF-8 bytes, and any other value for its JSON text. Bytes that are not text go into another field as base64.
  */
 
 import { isUtf8 } from "node:buffer";
@@ -34,7 +34,7 @@ export function bytesOf(
   if (value === undefined || value === null) return null;
   if (value instanceof Uint8Array) return value;
   const text = typeof value === "string" ? value : printExact(value);
-  // JSON escapes can contain characters that UTF-8 cannot.
+  // JSON escapes can express characters that UTF-8 cannot encode.
   if (!text.isWellFormed()) throw new InvalidValue("holds half of a surrogate pair").inside(name);
   return encodeUtf8(text);
 }
@@ -68,7 +68,7 @@ export function shownBytes(
 }
 
 function jsonOf(text: string): Json {
-  // Most texts are not JSON, and throwing is slow.
+  // A quick check before parsing: most texts are not JSON, and throwing a parse error is slow.
   if (!/^\s*[[{"\d\-tfn]/.test(text)) return text;
   try {
     return parseExact(text) as Json;

@@ -16,7 +16,7 @@ export type AcksName = (typeof acksNames)[number];
 
 const acksOf: Readonly<Record<AcksName, -1 | 0 | 1>> = { all: -1, "1": 1, "0": 0 };
 
-/** More than a broker accepts in one request. */
+/** Deliberately larger than any request that a broker accepts. */
 export const MAX_RECORD_BYTES = 104_857_600;
 
 const options: Partial<ProducerOptions> = {
@@ -25,7 +25,7 @@ const options: Partial<ProducerOptions> = {
   maxInFlight: 2,
   isShared: true,
   batchBytes: 262_144,
-  // The broker knows each topic's size limit.
+  // Sets no real limit here, because the broker enforces each topic's size limit.
   maxRequestBytes: MAX_RECORD_BYTES,
   bufferBytes: 67_108_864,
   requestTimeoutMs: 10_000,

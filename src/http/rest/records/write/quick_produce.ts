@@ -27,7 +27,10 @@ const acksByQuery: ReadonlyMap<string, AcksName> = new Map([
   ...acksNames.map((acks) => [`?acks=${acks}`, acks] as const),
 ]);
 
-/** The topic and partition in a URL for producing; null for other URLs, and for those with more parameters. */
+/**
+ * Parses the topic and acks setting from a produce URL. Returns null for other URLs, and for URLs with additional
+ * parameters.
+ */
 export function produceTarget(url: string): { readonly topic: string; readonly acks: AcksName } | null {
   const queryAt = url.indexOf("?");
   const end = queryAt < 0 ? url.length : queryAt;
@@ -39,7 +42,7 @@ export function produceTarget(url: string): { readonly topic: string; readonly a
   return NAME.test(topic) ? { topic, acks } : null;
 }
 
-/** Answers a request, or returns null when it has to take the normal route. */
+/** Handles a request on the fast path, or returns null if it must take the normal route. */
 export function quickProduce(
   rest: RestContext,
 ): NonNullable<App["quick"]> {

@@ -78,8 +78,8 @@ export function writerFor(records: readonly NewRecord[], to: Destination): Promi
 }
 
 /**
- * The schema to write with. In a record that was read, the schema field names the schema that its bytes are already
- * encoded with.
+ * The schema to encode with. A record that was read earlier also has a schema field, but there it names the schema that
+ * its bytes are already encoded with.
  */
 function choiceOf(record: NewRecord, part: RecordPart): SchemaChoice | undefined {
   const decoded = part === "key" ? record.decodedKey : record.decodedValue;
@@ -98,7 +98,7 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
       const { part, record } = parts[done++]!;
       results[part].set(record, result);
     }
-    // The first error refuses the request.
+    // Stops at the first error, because one error rejects the whole request.
     if (some.some((one) => one instanceof SchemaError)) break;
   }
   return (record) => {
@@ -230,7 +230,7 @@ async function find(choice: SchemaChoice, registry: Registry, sender: Sender): P
   return found;
 }
 
-/** Registers a schema unless it is there. Throws `RegistryError`. */
+/** Registers a schema unless it is already registered. Throws `RegistryError`. */
 async function registered(
   { id, version, subject, type }: SchemaChoice,
   schema: string,

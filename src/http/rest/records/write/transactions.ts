@@ -111,7 +111,7 @@ async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Pr
   return records;
 }
 
-/** Resolves when all records are committed; otherwise none is, and it throws the reason. */
+/** Resolves when all records are committed. Otherwise no record is committed, and it throws the reason. */
 async function storeAll(
   cluster: Cluster,
   records: readonly Addressed[],

@@ -8,7 +8,10 @@ import { latestRate } from "../../state/live.ts";
 import { hrefOf } from "../../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../../state/view.ts";
 
-/** How a program names the changelog of a store, after its application id. Kafka Streams does the same. */
+/**
+ * The suffix that a program adds to its application id to name the changelog topic of a store. Kafka Streams uses the
+ * same naming.
+ */
 const CHANGELOG = /^-(.+)-changelog$/;
 
 interface StoreView {

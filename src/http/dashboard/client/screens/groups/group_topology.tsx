@@ -10,7 +10,7 @@ import type { GroupView } from "../../state/view.ts";
 const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
-  // While the group rebalances it has no assignor, and its program stays the same.
+  // A group has no assignor while it rebalances, but it still belongs to the same program.
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
   const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;
   if (!topology) return null;

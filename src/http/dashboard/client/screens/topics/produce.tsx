@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The form that sends one record after the other. */
+/** The form for sending records one at a time. */
 
 import { type Signal, useSignal } from "@preact/signals";
 import { messageOf } from "../../../../../core/errors.ts";
@@ -66,7 +66,7 @@ export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }
   );
 }
 
-/** The value for a schema. Throws when it is not JSON. */
+/** Parses a value that will be encoded with a schema. Throws if the text is not JSON. */
 export function jsonOf(text: string): unknown {
   try {
     return parseExact(text);
@@ -77,7 +77,7 @@ export function jsonOf(text: string): unknown {
 
 export function ProduceDialog({ topic, onClose }: { topic: TopicView; onClose: () => void }) {
   const subject = `${topic.name}-value`;
-  // If this fails, values are sent as typed.
+  // If this request fails, values are sent exactly as the user typed them.
   const { answer: subjects } = useAnswer<readonly string[]>(
     hasRegistry.value ? `/subjects?${new URLSearchParams({ subjectPrefix: subject })}` : null,
   );
