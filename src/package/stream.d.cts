@@ -62,7 +62,9 @@ type SerdeOf<T> = Serde<T> | Serde<NonNullable<T>> | NameFor<T>;
 /** A serde never gets null, which is a missing key or a tombstone. */
 interface Serde<T> {
   serialize(value: T, topic: string): Uint8Array;
-  /** Throws for bytes that it cannot have written. They may be a view that is valid during the call only. */
+  /**
+   * Throws for bytes that this serde cannot have written. The bytes may be a view that is valid only during the call.
+   */
   deserialize(bytes: Uint8Array, topic: string, headers?: readonly Header[]): T;
   /** Resolves when the schema that the bytes need has been read; null when none is needed. */
   readonly beforeReading?: (
@@ -84,7 +86,10 @@ interface Header {
   readonly value: Uint8Array | null;
 }
 
-/** The schema that writes keys or values. Bytes that are read have the id of their schema. */
+/**
+ * Selects the schema for writing keys or values. Reading needs no selection, because the bytes contain the id of their
+ * schema.
+ */
 interface SchemaChoice {
   /** The subject whose newest version at the program's start is used; `TOPIC-value` or `TOPIC-key` by default. */
   readonly subject?: string;
@@ -92,7 +97,7 @@ interface SchemaChoice {
   readonly message?: string;
 }
 
-/** The names of the serdes for a type. While the compiler does not know the type yet, it may be any. */
+/** The names of the serdes for a type. All names are allowed while the compiler has not inferred the type yet. */
 type NameFor<T> = unknown extends T ? SerdeName
   :
     | "json"
@@ -101,8 +106,8 @@ type NameFor<T> = unknown extends T ? SerdeName
     }[SerdeName];
 
 /**
- * The records of a topic, from its beginning when the program is new. Keys are text and values JSON unless `options`
- * say otherwise. A record that cannot be parsed ends the program, or goes to the dead-letter topic.
+ * The records of a topic. A new program reads the topic from its beginning. Keys are text and values are JSON unless
+ * `options` say otherwise. A record that cannot be parsed stops the program or goes to the dead-letter topic.
  */
 declare function stream<Value extends SerdeName, Key extends SerdeName = "text">(
   topics: Topics,
@@ -117,13 +122,15 @@ declare function stream<V, K = string>(
 type Topics = string | RegExp | readonly string[];
 
 interface TimestampOptions<K, V> {
-  /** Returns the time of a record, as a Date or in milliseconds since 1970. Otherwise its timestamp counts. */
+  /**
+   * Returns the time of a record, as a Date or in milliseconds since 1970. By default, the record's timestamp is used.
+   */
   readonly timestamp?: (value: V, key: K, timestamp: number) => number | Date;
 }
 
 /**
- * A stream of records. Functions get null for the missing key or value of a record, whatever their types say, and may
- * return null for a missing one.
+ * A stream of records. Functions receive null for a missing key or value, regardless of their declared types. They may
+ * also return null for a missing key or value.
  */
 declare class KStream<K, V> {
   /** Keeps the records for which `predicate` returns true. */
@@ -172,8 +179,9 @@ declare class KStream<K, V> {
   /** Groups the records by their key, for an aggregate. Drops records without a key. */
   groupByKey(options?: GroupOptions<K, V>): GroupedStream<K, V>;
   /**
-   * The last value of each key, in the order of offsets: a late record replaces a newer one. A record without a value
-   * removes the row, and one without a key is dropped. The rows are in a store with a changelog.
+   * Converts the stream to a table with the last value of each key. Offset order decides, so a late record replaces a
+   * record with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
+   * rows are in a store with a changelog.
    */
   toTable(options?: HistoryOptions<K, V>): KTable<K, V>;
   /**
@@ -195,9 +203,9 @@ declare class KStream<K, V> {
     joiner: (value: V, other: V2, key: K) => R,
   ): KStream<K, R>;
   /**
-   * As {@link join}, but also passes on records without a partner or a key, with null for the partner. A join of
-   * streams does so when a later record shows that no partner can come any more, and at once for a record that is itself
-   * later than the window.
+   * Like {@link join}, but also passes on records that have no partner or no key, with null for the partner. In a join
+   * of two streams, such a record is passed on when a later record shows that no partner can arrive any more. A record
+   * that is already too late for the window is passed on immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -242,7 +250,7 @@ declare class KStream<K, V> {
 interface AsyncOptions {
   /** How many records may wait at a time; 16 by default. */
   readonly concurrency?: number;
-  /** How long a call may take before its record fails; at most, and by default, 3/4 of the transaction timeout. */
+  /** How long a call may take before its record fails. The default and maximum is 3/4 of the transaction timeout. */
   readonly timeout?: Duration;
 }
 
@@ -274,20 +282,23 @@ interface GroupOptions<K, V> extends SerdeOptions<K, V> {
 }
 
 interface PartitionerOptions<K, V> {
-  /** Returns the partition of a record, from 0 to `count - 1`. Otherwise the murmur2 hash of its key decides. */
+  /**
+   * Returns the partition of a record, from 0 to `count - 1`. By default, the murmur2 hash of the key selects the
+   * partition.
+   */
   readonly partitioner?: (value: V, key: K, count: number) => number;
 }
 
 /**
- * The records of a stream, grouped by key. Aggregates skip records without a key or a value, and include late ones.
- * Without windows, results stay in a store with a changelog for ever.
+ * The records of a stream, grouped by key. Aggregates skip records without a key or a value, and include late records.
+ * Without windows, results are kept forever in a store with a changelog.
  */
 declare class GroupedStream<K, V> {
   /** Counts the records of each key. */
   count(options?: StoreOptions<K, number>): KTable<K, number>;
   /**
-   * Combines all values of a key, starting with `initial`, or with the first value when that is left out. When
-   * `reducer` returns null, the row is removed and the next record starts again.
+   * Combines all values of a key. Starts with `initial`, or with the first value if `initial` is omitted. When
+   * `reducer` returns null, the row is removed and the next record starts a new aggregate.
    */
   reduce(
     reducer: (all: V, value: V, key: K) => V,
@@ -305,7 +316,10 @@ declare class GroupedStream<K, V> {
     aggregator: (aggregate: A, value: V, key: K) => A,
     options?: StoreOptions<K, NoInfer<A>>,
   ): KTable<K, A>;
-  /** Windows of one size. With a shorter `advance` they overlap, and a record is in several. */
+  /**
+   * Fixed-size windows. If `advance` is shorter than the size, the windows overlap and a record belongs to several of
+   * them.
+   */
   window(
     size: Duration,
     options?: WindowOptions & {
@@ -315,13 +329,13 @@ declare class GroupedStream<K, V> {
   /** Aggregates each window separately. */
   windowedBy(windows: SessionWindows): SessionWindowedStream<K, V>;
   windowedBy(windows: Exclude<Windows, SessionWindows>): WindowedStream<K, V>;
-  /** Starts an aggregate of several streams: `aggregator` adds the values of this one. */
+  /** Starts an aggregate of several streams. `aggregator` adds the values of this stream. */
   cogroup<A>(aggregator: (aggregate: A, value: V, key: K) => A): CogroupedStream<K, A>;
 }
 
 /**
- * The last value of each key. Functions are called for rows that exist, not for removals. A table that is derived from
- * others has no store unless `store` names one: each look-up then computes the row again.
+ * The last value of each key. Functions are called for existing rows, not for removals. A derived table has a store
+ * only if `store` names one. Without a store, each look-up computes the row again.
  */
 declare class KTable<K, V> {
   /** The rows for which `predicate` returns true. */
@@ -355,8 +369,8 @@ declare class KTable<K, V> {
     options?: GroupOptions<NoInfer<K2>, NoInfer<V2>>,
   ): GroupedTable<K2, V2>;
   /**
-   * Delays changes and passes on only the last one of each key: `untilWindowCloses()` or `untilTimeLimit("1m")`. They
-   * wait in a store with a changelog, until a later record shows that their time is over.
+   * Delays changes and passes on only the last change of each key: `untilWindowCloses()` or `untilTimeLimit("1m")`.
+   * Changes wait in a store with a changelog until a later record shows that the delay is over.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V>;
   /**
@@ -408,13 +422,14 @@ interface StoreOf<K, V> extends HistoryOptions<K, V> {
 /** Options of a store that may have a history. */
 interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   /**
-   * How long the earlier values of a row are kept (KIP-889), from the latest timestamp back. A stream that is joined
-   * with the table finds the row as it was at the time of each record, and a late change does not replace a newer one.
+   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. A stream that is
+   * joined with the table sees the row as it was at the time of each record. A late change does not replace a newer
+   * change.
    */
   readonly history?: Duration;
 }
 
-/** Called once for each task and each look-up; returns the function that makes a new value for each change. */
+/** Called once for each task and each look-up. Returns the function that computes the new value for each change. */
 type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
   context: Omit<ProcessorContext<K, V, S>, "forward">,
 ) => (record: ProcessorRecord<K, V | null>) => V2 | null;
@@ -454,7 +469,7 @@ interface WindowStoreOf<K, V> extends StoreOf<K, V> {
 /** The rows of a processor that have a key and a time. They expire when they are older than the retention. */
 interface WindowStateStore<K, V> {
   get(key: K, timeMs: number): V | null;
-  /** Null removes the row. A row that has already expired makes the current record a late one. */
+  /** Null removes the row. If the row has already expired, the current record counts as late. */
   put(key: K, timeMs: number, value: V | null): void;
   delete(key: K, timeMs: number): void;
   /** The rows of a key from one time to another, both included, the oldest first. */
@@ -537,15 +552,15 @@ interface WindowOptions {
   readonly grace?: Duration;
   /**
    * Whether a window emits each change (the default) or only its final value. As in Kafka Streams, the final value is
-   * lost when time jumps by more than the window plus its grace; `suppress(untilWindowCloses())` keeps it.
+   * lost when time jumps by more than the window size plus its grace. `suppress(untilWindowCloses())` does not lose it.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
 
 /**
- * The records of a stream, grouped by key and window. Aggregates skip records without a key, and late ones whose window
- * ended more than its `grace` ago; sliding windows also skip those without a value. Results stay in a store with a
- * changelog until their window is that old.
+ * The records of a stream, grouped by key and window. Aggregates skip records without a key, and late records whose
+ * window ended more than its `grace` ago. Sliding windows also skip records without a value. Results stay in a store
+ * with a changelog until the grace period of their window is over.
  */
 declare class WindowedStream<K, V> {
   /** Counts the records of each key and window. */
@@ -589,9 +604,9 @@ interface Window {
 }
 
 /**
- * The records of a stream, grouped by key and session. A record between two sessions merges them: their results are
- * removed, and aggregates need a merge function. Aggregates skip records without a key, and late records whose session
- * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog until they are that old.
+ * The records of a stream, grouped by key and session. A record between two sessions merges them and removes their
+ * results, so aggregates need a merge function. Aggregates skip records without a key, and late records whose session
+ * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog for the same period.
  */
 declare class SessionWindowedStream<K, V> {
   /** Counts the records of each session. */
@@ -599,7 +614,7 @@ declare class SessionWindowedStream<K, V> {
   /** Combines all values, starting with the first one. */
   reduce(reducer: (all: V, value: V, key: K) => V, options?: StoreOptions<K, V>): KTable<Windowed<K>, V>;
   /**
-   * As {@link reduce}, with a function that makes the first value, and `merger` to combine the aggregates of two
+   * Like {@link reduce}, but `initializer` creates the first value, and `merger` combines the aggregates of two
    * sessions.
    */
   aggregate<A>(
@@ -634,7 +649,7 @@ declare class CogroupedStream<K, A> {
     other: GroupedStream<K, V>,
     aggregator: (aggregate: A, value: V, key: K) => A,
   ): CogroupedStream<K, A>;
-  /** Aggregates all values of a key, starting with what `initializer` returns. */
+  /** Aggregates all values of a key, starting with the result of `initializer`. */
   aggregate(initializer: () => A, options?: StoreOptions<K, NoInfer<A>>): KTable<K, A>;
   /** Aggregates each window separately. */
   windowedBy(windows: SessionWindows): CogroupedSessions<K, A>;
@@ -664,7 +679,7 @@ interface JoinWindows {
   readonly after?: Duration;
   /** How long to wait for late records; 0 when left out. */
   readonly grace?: Duration;
-  /** The start of the names of its stores. */
+  /** The name prefix of the join's stores. */
   readonly store?: string;
 }
 
@@ -673,7 +688,7 @@ type Processor<K, V, K2, V2, S extends ProcessorStores, R = void> = (
   context: ProcessorContext<K2, V2, S>,
 ) => (record: ProcessorRecord<K, V>) => R;
 
-/** The type of a field of the records that a generator yields; `Otherwise` for other functions. */
+/** If `R` is a generator, the type of `Field` in the records that it yields; else `Otherwise`. */
 type Yielded<R, Field extends string, Otherwise> = [R] extends [
   Generator<
     {
@@ -727,7 +742,10 @@ declare function windowStore<V, K = string>(
   },
 ): WindowStoreOf<K, V>;
 
-/** Passes on at most one change of each key in `limit`. Without room for more, the oldest ones are passed on early. */
+/**
+ * Passes on at most one change per key in each `limit` period. When the buffer is full, the oldest changes are passed
+ * on early.
+ */
 declare function untilTimeLimit(limit: Duration, options?: BufferOptions): Suppressed;
 
 /** How many changes may wait; no limit when left out. */
@@ -736,7 +754,7 @@ interface BufferOptions {
   readonly maxBytes?: number;
 }
 
-/** Passes on only the final result of each window. The task fails when there is no room for more windows. */
+/** Passes on only the final result of each window. The task fails when the buffer has no room for more windows. */
 declare function untilWindowCloses(
   options?: BufferOptions,
 ): (closesAfterMs: number | undefined) => Suppressed;
@@ -747,7 +765,7 @@ declare function sessionWindowed<K>(key: SerdeOf<K>): Serde<Windowed<K>>;
 /** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the window size is not serialized. */
 declare function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed<K>>;
 
-/** Windows of a size, a new one beginning each `advance`: a record is in several. */
+/** Fixed-size windows that begin at intervals of `advance`. A record belongs to several windows. */
 declare function hopping(size: Duration, advance: Duration, options?: WindowOptions): TimeWindows;
 
 /** Windows that end when a key has had no record for `gap`. */
@@ -756,7 +774,7 @@ declare function session(gap: Duration, options?: WindowOptions): SessionWindows
 /** A window for each set of records that are no further apart than `difference`. */
 declare function sliding(difference: Duration, options?: WindowOptions): SlidingWindows;
 
-/** Windows side by side: each record is in one. */
+/** Adjacent windows that do not overlap. Each record belongs to exactly one window. */
 declare function tumbling(size: Duration, options?: WindowOptions): TimeWindows;
 
 /** One window without an end, for records from `start` on, in milliseconds since 1970. */
@@ -764,10 +782,10 @@ declare function unlimited(options?: {
   readonly start?: number;
 }): TimeWindows;
 
-/** Writes keys or values of topics with a schema of the registry, and reads those that have one. */
+/** A serde that writes keys or values with a schema of the registry, and reads data that were written with a schema. */
 declare function schema<T = unknown>(choice?: SchemaChoice): Serde<T>;
 
-/** The committed rows of a store, in whichever instance they are. Lists have up to `limit` rows: 1,000 unless set. */
+/** The committed rows of a store, from all instances. Lists have at most `limit` rows, 1,000 by default. */
 interface QueriedStore<V, K> {
   /** For a store with a history, `asOfMs` is the time to look at. */
   get(key: K, options?: {
@@ -779,7 +797,10 @@ interface QueriedStore<V, K> {
     readonly to?: K;
     readonly limit?: number;
   }): Promise<StoreRow<V, K>[]>;
-  /** The windows that start in a time range, or the sessions that end in it; of one key, or of all keys. */
+  /**
+   * The windows that start in a time range, or the sessions that end in it. Covers one key, or all keys if `key` is
+   * omitted.
+   */
   windows(options?: {
     readonly key?: K;
     readonly sinceMs?: number;

@@ -21,5 +21,7 @@ export function settled<T>(result: T, operator: string): T {
 export function refusePromise(value: unknown, what: string): void {
   if (!isPromise(value)) return;
   value.then(undefined, () => {});
-  throw new UsageError(`${what} is a promise, which is not awaited; in a stream program, use mapAsync or mapValuesAsync`);
+  throw new UsageError(
+    `${what} is a promise, which is not awaited; in a stream program, use mapAsync or mapValuesAsync`,
+  );
 }

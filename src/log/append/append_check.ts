@@ -88,7 +88,9 @@ export class AppendCheck {
 
   #refuseFault(fault: BatchFault, cursor: BatchCursor): AppendRefused {
     const error = errorOfFault[fault] ?? "corrupt-message";
-    const wanted = fault === "too large" ? `, expected at most ${this.#config.maxMessageBytes} bytes (max.message.bytes)` : "";
+    const wanted = fault === "too large"
+      ? `, expected at most ${this.#config.maxMessageBytes} bytes (max.message.bytes)`
+      : "";
     return refused(error, `append record batch: ${fault} at ${cursor.at}${wanted}`);
   }
 

@@ -68,7 +68,7 @@ export async function findMembership(
   if (existing === null && found !== null && wantedId !== null && wantedId !== found.clusterId) {
     throw new UsageError(
       `cluster.id: "${wantedId}" does not match the cluster at ${members.map(formatAddress).join()}, ` +
-        `which is ${found.clusterId}; set that id, or none, to join it`,
+        `which is ${found.clusterId}; set that id or leave it unset`,
     );
   }
   const controllers = found?.controllers ?? notes.controllers;
@@ -130,7 +130,7 @@ export async function nodeIdOf(
     const id = config.get("node.id");
     if (id !== joining?.leaderId) return id;
     throw new UsageError(
-      `node.id: "${id}" is in use by the active controller of the cluster; set another id, or none`,
+      `node.id: "${id}" is in use by the active controller of the cluster; set another id, or leave it unset`,
     );
   }
   if (joining === null) return existing?.nodeId ?? config.get("node.id");

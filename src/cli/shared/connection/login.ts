@@ -47,7 +47,7 @@ export async function loginOf(
   if (command !== null) {
     if ((mechanism ?? "OAUTHBEARER") !== "OAUTHBEARER" || options.user !== undefined) {
       throw new UsageError(
-        "sasl.oauthbearer.token.command requires the mechanism OAUTHBEARER, and no --user",
+        "sasl.oauthbearer.token.command requires the mechanism OAUTHBEARER, and cannot be used with --user",
       );
     }
     const { outputOf } = await import("../../../platform/adapters/shell_output.ts");

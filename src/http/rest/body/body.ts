@@ -110,7 +110,10 @@ export class BodyReader {
    */
   #makePlace(places: number): void {
     const [oldest] = this.#waiting;
-    const problem = new Problem(503, `${places} bodies are being received; http.max.requests allows no more`);
+    const problem = new Problem(
+      503,
+      `too many requests: ${places} bodies are being received, the limit of http.max.requests`,
+    );
     if (this.#parts.clock.monotonicMs() - oldest!.sinceMs < SLOW_MS) throw problem;
     this.#leave(oldest!);
     oldest!.reject(problem);
