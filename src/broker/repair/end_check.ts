@@ -61,6 +61,8 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   const common = commonEnd(own, other);
   const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
+  // Clients may have seen the records that this leader has committed, so those are never replaced.
+  if (partition.repeatsEndCheck && common < partition.log.highWatermark) return null;
   // The leader of a later epoch had all committed records, so the rest of this log was never committed.
   return otherEpoch > ownEpoch && common > 0 ? common : null;
 }

@@ -166,6 +166,11 @@ export class Partition {
     return this.#isElected && (this.#isEndCheckDue || this.#log.isShort);
   }
 
+  /** Whether the end check is repeated for a late follower, after this broker has begun to serve as the leader. */
+  get repeatsEndCheck(): boolean {
+    return this.#ahead !== null;
+  }
+
   get #isElected(): boolean {
     return this.#state.leader === this.#context.nodeId && !this.#closed;
   }
