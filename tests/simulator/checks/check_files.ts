@@ -1,5 +1,7 @@
 /** Checks the files of a stopped node: every segment must contain complete, valid batches without gaps. */
 
+import { decodeCheckpoint } from "../../../src/log/files/checkpoint_file.ts";
+import { LOG_START_OFFSET_CHECKPOINT } from "../../../src/log/files/file_names.ts";
 import { BatchCursor, verifyBatch } from "../../../src/records/batch.ts";
 import type { FileContent } from "../disk/file_content.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
@@ -19,7 +21,9 @@ export interface FileExcuses {
 export function checkFiles(world: World, node: SimNode, { compacts, isFlipped }: FileExcuses): void {
   /** Where the next segment of each directory must begin. */
   const next = new Map<string, number>();
-  for (const [path, file] of node.machine.medium.root.files("")) {
+  const files = [...node.machine.medium.root.files("")];
+  const startOffsets = logStartOffsets(files);
+  for (const [path, file] of files) {
     const match = LOG_FILE.exec(path);
     if (match === null || match[1]!.endsWith("-delete") || isFlipped(file)) continue;
     const [, directory, digits] = match;
@@ -27,20 +31,34 @@ export function checkFiles(world: World, node: SimNode, { compacts, isFlipped }:
     if (directory!.endsWith("-stray") && node.machine.wasDamaged) continue;
     const baseOffset = Number(digits);
     const wanted = next.get(directory!) ?? baseOffset;
-    const mayHaveGaps = compacts(/([^/]+)-\d+(\.\w+-stray)?$/.exec(directory!)?.[1] ?? "");
+    const topic = /([^/]+)-\d+(\.\w+-stray)?$/.exec(directory!)?.[1] ?? "";
+    // Damage in deleted records is not repaired, so it may leave a gap below the log start offset.
+    const deletedTo = node.machine.wasDamaged ? startOffsets.get(directory!) ?? 0 : 0;
+    const gapsUpTo = compacts(topic) ? Infinity : deletedTo;
     world.findings.require(
-      wanted === baseOffset || (mayHaveGaps && wanted < baseOffset),
+      wanted === baseOffset || (wanted < baseOffset && baseOffset <= gapsUpTo),
       "segments leave no gaps",
       () => `${path} begins at ${baseOffset}, wanted ${wanted}`,
     );
-    next.set(directory!, checkSegment(world, { path, baseOffset, mayHaveGaps }, file.view()));
+    next.set(directory!, checkSegment(world, { path, baseOffset, gapsUpTo }, file.view()));
   }
+}
+
+/** The checkpointed log start offsets, by the directory of each log. */
+function logStartOffsets(files: readonly (readonly [string, FileContent])[]): Map<string, number> {
+  return new Map(
+    files.filter(([path]) => path.endsWith(`/${LOG_START_OFFSET_CHECKPOINT}`)).flatMap(([path, file]) =>
+      decodeCheckpoint(file.view(), 3).map(([topic, partition, offset]) =>
+        [path.replace(LOG_START_OFFSET_CHECKPOINT, `${topic}-${partition}`), Number(offset)] as const
+      )
+    ),
+  );
 }
 
 /** Checks the batches of a segment; returns the offset after the last batch. */
 function checkSegment(
   world: World,
-  segment: { readonly path: string; readonly baseOffset: number; readonly mayHaveGaps: boolean },
+  segment: { readonly path: string; readonly baseOffset: number; readonly gapsUpTo: number },
   bytes: Uint8Array,
 ): number {
   const { path } = segment;
@@ -51,7 +69,7 @@ function checkSegment(
     const at = cursor.at;
     world.findings.require(fault === null, "log files verify", () => `${path} at ${at}: ${fault}`);
     world.findings.require(
-      cursor.baseOffset === next || (segment.mayHaveGaps && cursor.baseOffset > next),
+      cursor.baseOffset === next || (next < cursor.baseOffset && cursor.baseOffset <= segment.gapsUpTo),
       "batches leave no gaps",
       () => `${path} at ${at}: offset ${cursor.baseOffset}, wanted ${next}`,
     );
