@@ -30,12 +30,20 @@ class Instance {
   /** What all its processes have said. */
   said = "";
   #child: Deno.ChildProcess;
-  #output: Promise<Deno.CommandOutput>;
+  #output: Promise<void>;
 
   constructor(bootstrap: string) {
     this.#bootstrap = bootstrap;
     this.#child = this.#start();
-    this.#output = this.#child.output();
+    this.#output = this.#listen();
+  }
+
+  async #listen(): Promise<void> {
+    const { stdout, stderr, status } = this.#child;
+    const said = new WritableStream<Uint8Array>({
+      write: (bytes) => void (this.said += new TextDecoder().decode(bytes)),
+    });
+    await Promise.all([stdout.pipeTo(new WritableStream()), stderr.pipeTo(said), status]);
   }
 
   #start(): Deno.ChildProcess {
@@ -49,8 +57,8 @@ class Instance {
   /** Ends it, and resolves with what it has said. */
   async end(signal: Deno.Signal): Promise<string> {
     this.#child.kill(signal);
-    const { stderr } = await this.#output;
-    return this.said += new TextDecoder().decode(stderr);
+    await this.#output;
+    return this.said;
   }
 
   /** Stops it until the others have its tasks; then it wakes and knows nothing of that. */
@@ -74,7 +82,7 @@ class Instance {
       if (entry.includes("state.sqlite")) harm(`${this.#stateDir}/${entry}`);
     }
     this.#child = this.#start();
-    this.#output = this.#child.output();
+    this.#output = this.#listen();
   }
 }
 
@@ -127,23 +135,28 @@ Deno.test({
       Deno.writeFileSync(path, edit(Deno.readFileSync(path)));
     const harms: readonly (readonly [(path: string) => void, Deno.Signal])[] = [
       [(path) => old.set(path, Deno.readFileSync(path)), "SIGTERM"],
-      // The key of a row changes, so that no look-up would find it.
-      [
-        change((bytes) => bytes.map((byte, at) => byte === 0x77 && bytes[at + 1] === 0x6f ? 0x76 : byte)),
-        "SIGTERM",
-      ],
       [(path) => Deno.writeFileSync(path, old.get(path) ?? new Uint8Array(0)), "SIGKILL"],
       [change((bytes) => bytes.subarray(0, below(bytes.length))), "SIGKILL"],
       [(path) => Deno.removeSync(path), "SIGKILL"],
     ];
-    for (const [harm, signal] of harms) {
+    const restartAll = async (harm: (path: string) => void, signal: Deno.Signal) => {
       const writing = write();
       await Promise.all(instances.map((instance) => instance.killAndRestart(harm, signal)));
       await writing;
       await write();
       await eventually(checkAll, 120_000);
+    };
+    // The key of a row changes, so that no look-up would find it.
+    const changeKeys = change((bytes) =>
+      bytes.map((byte, at) => byte === 0x77 && bytes[at + 1] === 0x6f ? 0x76 : byte)
+    );
+    const noticed = /restoring the stores of task .* is damaged: checksum mismatch/;
+    // An instance that stops in a rebalance saves no rows, and may get other tasks afterwards. So this is repeated.
+    for (let attempt = 0; !noticed.test(first.said + second.said); attempt++) {
+      assert.ok(attempt < 10, `no instance noticed a changed key:\n${first.said}${second.said}`);
+      await restartAll(changeKeys, "SIGTERM");
     }
-    assert.match(first.said + second.said, /restoring the stores of task .* is damaged: checksum mismatch/);
+    for (const [harm, signal] of harms) await restartAll(harm, signal);
     for (const instance of instances) assert.doesNotMatch(await instance.end("SIGTERM"), /bug in Sluice/);
   },
 });
