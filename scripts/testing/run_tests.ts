@@ -37,6 +37,10 @@ interface Said {
 /** The runs that are not printed to their end, in the order in which they began. */
 const runs: Said[] = [];
 
+/** The errors of the runs that failed. They are repeated at the end, which is all that some CI systems show. */
+const failures: string[] = [];
+const FAILURE_CHARACTERS = 2_500;
+
 /** Prints what several runs say at the same time as if one had come after the other. */
 function print(): void {
   for (let run = runs[0]; run !== undefined; run = runs[0]) {
@@ -90,12 +94,18 @@ async function runOnce(args: readonly string[], options: RunOptions = {}): Promi
   Deno.removeSignalListener("SIGTERM", stop);
   Deno.removeSync(XDG_STATE_HOME, { recursive: true });
   const counts = parseSummary(tail) ?? NO_TESTS;
+  if (!success) {
+    failures.push(tail.slice(Math.max(0, tail.lastIndexOf(" ERRORS "))).slice(0, FAILURE_CHARACTERS));
+  }
   // A file that cannot be loaded fails the run without failing a test.
   return success || counts.failed > 0 ? counts : { ...counts, failed: 1 };
 }
 
-/** Tests that keep a processor busy. The others mostly wait, for other processes and for time to pass. */
-const BUSY = /^tests\/(fuzz|golden|simulation|unit)\//;
+/**
+ * Tests that keep a processor busy, and run at a low priority. The others mostly wait, for other processes and for time
+ * to pass. Fuzzers of a running broker are among those: at a low priority their broker would miss its timeouts.
+ */
+const BUSY = /^tests\/(fuzz|golden|simulation|unit)\/(?!broker_test|request_limits_test)/;
 
 /** What the sources do on their own runtime; the executable, which may have another, is asked everything. */
 const OF_SOURCES = ["cli", "crash", "http", "log_directories", "produce", "protocol", "tail"]
@@ -167,7 +177,7 @@ async function runLots({ busy, waiting }: Lots<Lot>): Promise<TestCounts> {
   Deno.addSignalListener("SIGTERM", stop);
   await Promise.all([work(busy, waiting), work(waiting, busy), work(waiting, busy), work(waiting, busy)]);
   Deno.removeSignalListener("SIGTERM", stop);
-  if (failed.length > 0) console.log(`failed: ${failed.join(" ")}`);
+  if (failed.length > 0) console.log(`${failures.join("\n")}\nfailed: ${failed.join(" ")}`);
   return sumOf(all);
 }
 

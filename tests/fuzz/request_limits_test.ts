@@ -23,8 +23,10 @@ const rounds = Number(Deno.env.get("SLUICE_FUZZ_ROUNDS") ?? 1);
 
 const CONNECTIONS = 8;
 const STEPS = 2_000;
-/** How long to wait for an answer that may depend on other members of a group, in milliseconds. */
-const TIMEOUT_MS = 200;
+/** JoinGroup and SyncGroup wait for other members of the group, so their responses may never come. */
+const waitingForOthers = [11, 14];
+const SHORT_TIMEOUT_MS = 200;
+const TIMEOUT_MS = 30_000;
 
 /** UnregisterBroker and AlterReplicaLogDirs would do what they are asked to. */
 const leftAlone = new Set([64, 34]);
@@ -175,7 +177,8 @@ Deno.test(`fuzz limits: coordinators are asked anything in any order (seed ${see
         const { api, versions } = random.pick(served);
         const version = random.pick(versions);
         const frame = frameOf(api, version, requestOf(api.request, version, choose(version)), clientId);
-        const answer = frame === null ? null : await client.ask(frame, TIMEOUT_MS);
+        const timeoutMs = waitingForOthers.includes(api.key) ? SHORT_TIMEOUT_MS : TIMEOUT_MS;
+        const answer = frame === null ? null : await client.ask(frame, timeoutMs);
         if (answer === null) continue;
         answered++;
         learn(decodeResponse(api, version, answer), known);
@@ -191,7 +194,7 @@ Deno.test("fuzz limits: the broker starts again on what it has stored", async ()
   await whileOthersWork(broker, async () => {
     using client = new Persistent(broker);
     const list = apiByKey(16)!;
-    const groups = await client.ask(frameOf(list, 4, { statesFilter: [] })!, 30_000);
+    const groups = await client.ask(frameOf(list, 4, { statesFilter: [] })!, TIMEOUT_MS);
     assert.ok(groups !== null && (decodeResponse(list, 4, groups)["groups"] as unknown[]).length > 0);
   });
   assertNoErrors();
