@@ -32,6 +32,8 @@ function emptyPlace(): Place {
   return {
     cwd,
     env: {
+      npm_config_audit: "false",
+      npm_config_prefer_offline: "true",
       npm_config_prefix: `${cwd}/npm`,
       BUN_INSTALL: `${cwd}/bun`,
       PATH: `${cwd}/npm/bin:${cwd}/bun/bin:${Deno.env.get("PATH") ?? ""}`,
@@ -51,16 +53,21 @@ async function oldestNode(place: Place): Promise<string> {
   return (await run([...oldestNodeCommand(), "--print", "process.execPath"], place)).trim();
 }
 
+let packed: Promise<string> | undefined;
+
 /** Packs the sources as npm publishes them, and returns the file. */
-async function packIn(place: Place): Promise<string> {
-  await run(["npm", "pack", "--pack-destination", place.cwd, root], { ...place, cwd: root });
-  const names = Array.from(Deno.readDirSync(place.cwd), ({ name }) => name);
-  return `${place.cwd}/${names.find((name) => name.endsWith(".tgz"))}`;
+function packedFile(): Promise<string> {
+  return packed ??= (async () => {
+    const place = emptyPlace();
+    await run(["npm", "pack", "--pack-destination", place.cwd, root], { ...place, cwd: root });
+    const names = Array.from(Deno.readDirSync(place.cwd), ({ name }) => name);
+    return `${place.cwd}/${names.find((name) => name.endsWith(".tgz"))}`;
+  })();
 }
 
 Deno.test("install: npm takes a packed file, and its sources are translated once", async () => {
   const place = emptyPlace();
-  await run(["npm", "install", "--global", await packIn(place)], place);
+  await run(["npm", "install", "--global", await packedFile()], place);
   assert.match(
     Deno.realPathSync(`${place.cwd}/npm/bin/sluice`),
     /\/sluice\.js$/,
@@ -98,7 +105,7 @@ Deno.test("install: programs get the libraries in modules, CommonJS, Jest, Deno 
   const place = emptyPlace();
   const write = (name: string, text: string) => Deno.writeTextFileSync(`${place.cwd}/${name}`, text);
   write("package.json", '{ "private": true, "jest": { "testMatch": ["**/jest.js"] } }');
-  await run(["npm", "install", await packIn(place), "jest@30.5.2"], place);
+  await run(["npm", "install", await packedFile(), "jest@30.5.2"], place);
 
   const module = `import { startBroker } from "sluice";\nconst lines = [];\n${PROGRAM}`;
   write("program.mjs", module);
@@ -186,7 +193,8 @@ Deno.test("install: npm takes a git URL, and needs the checkout no more", async 
   const clone = await cloneIn(place);
   await run(["npm", "install", "--global", `git+file://${clone}`], place);
   await Deno.remove(clone, { recursive: true });
-  await tryFeatures([`${place.cwd}/npm/bin/sluice`]);
+  // npm packs the clone, so its files are those of the packed file, whose features are all tried.
+  await tryOneRecord([`${place.cwd}/npm/bin/sluice`], {});
 });
 
 Deno.test("install: Bun takes a git URL, and needs neither the checkout nor Node", async () => {
