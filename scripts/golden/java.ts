@@ -1,5 +1,7 @@
 // Compiles the capture programs against the Kafka jars that Maven resolves, and runs their main classes.
 
+import { mavenClassPath, smallJvm } from "../testing/java.ts";
+
 const here = new URL(".", import.meta.url).pathname;
 
 /** The Kafka class path and the directory our own classes are compiled into. */
@@ -25,15 +27,15 @@ export async function run(command: string, args: string[], cwd?: string): Promis
 }
 
 /** Resolves Kafka's jars through Maven, as a class path. */
-export async function kafkaJars(workDir: string): Promise<string> {
-  const classPathFile = `${workDir}/class_path.txt`;
-  await run("mvn", ["-q", "-B", "dependency:build-classpath", `-Dmdep.outputFile=${classPathFile}`], here);
-  return (await Deno.readTextFile(classPathFile)).trim();
+export async function kafkaJars(): Promise<string> {
+  const jars = await mavenClassPath(`${here}pom.xml`);
+  if (jars === null) throw new Error("failed to resolve Kafka's jars; expected a JDK and Maven");
+  return jars;
 }
 
 /** Compiles every program below `java/` against Kafka's jars. */
 export async function prepareJava(workDir: string): Promise<JavaTools> {
-  const jars = await kafkaJars(workDir);
+  const jars = await kafkaJars();
   const classes = `${workDir}/classes`;
   await Deno.mkdir(classes, { recursive: true });
   const sources: string[] = [];
@@ -46,5 +48,5 @@ export async function prepareJava(workDir: string): Promise<JavaTools> {
 
 /** Runs one main class to its end and returns what it printed. */
 export function runMain(tools: JavaTools, mainClass: string, args: string[]): Promise<string> {
-  return run("java", ["-Xmx512m", "-cp", tools.classPath, mainClass, ...args]);
+  return run("java", [...smallJvm(tools.classPath, 512), mainClass, ...args]);
 }

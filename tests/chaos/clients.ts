@@ -1,6 +1,7 @@
 /** Producers and consumers that keep a cluster busy and write down what they are told. */
 
 import { type Consumer, Kafka, logLevel, type Producer } from "kafkajs";
+import { javaProgram } from "../../scripts/testing/java.ts";
 import { hasProgram } from "../../scripts/runtimes.ts";
 import { javaAccess, kafkaJsAccess, librdkafkaAccess } from "../harness/client_access.ts";
 import type { Secured } from "../harness/secured.ts";
@@ -55,10 +56,10 @@ export const librdkafka: WorkerKind = {
 export async function javaWorker(): Promise<WorkerKind | null> {
   const jars = await javaClassPath();
   if (jars === null) return null;
-  const words = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", jars];
+  const words = await javaProgram(`${here}JavaWorker.java`, jars);
   return {
     name: "java",
-    command: ["java", ...words, `${here}JavaWorker.java`],
+    command: ["java", ...words],
     configsOf: ({ secured }) => secured === null ? {} : javaAccess(secured.access),
   };
 }

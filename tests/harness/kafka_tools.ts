@@ -1,18 +1,10 @@
 /** Apache Kafka's own broker and tools, where there are a JDK and Maven that can resolve them. They may be missing. */
 
+import { mavenClassPath, smallJvm } from "../../scripts/testing/java.ts";
 import type { JavaTools } from "../../scripts/golden/java.ts";
 import { temporaryDirectory } from "./broker.ts";
 
 const pom = new URL("../../scripts/golden/pom.xml", import.meta.url).pathname;
-
-async function succeeds(command: string, args: readonly string[]): Promise<boolean> {
-  try {
-    const child = new Deno.Command(command, { args: [...args], stdout: "null", stderr: "null" });
-    return (await child.output()).success;
-  } catch {
-    return false;
-  }
-}
 
 let known: Promise<JavaTools | null> | undefined;
 
@@ -22,12 +14,8 @@ export function kafkaTools(): Promise<JavaTools | null> {
 }
 
 async function resolve(): Promise<JavaTools | null> {
-  if (!await succeeds("java", ["-version"])) return null;
-  const workDir = temporaryDirectory();
-  const file = `${workDir}/class_path.txt`;
-  const words = ["-q", "-B", "-f", pom, "dependency:build-classpath", `-Dmdep.outputFile=${file}`];
-  if (!await succeeds("mvn", ["-o", ...words]) && !await succeeds("mvn", words)) return null;
-  return { classPath: (await Deno.readTextFile(file)).trim(), workDir };
+  const classPath = await mavenClassPath(pom);
+  return classPath === null ? null : { classPath, workDir: temporaryDirectory() };
 }
 
 /** What kafka-dump-log says of files. */
@@ -44,7 +32,7 @@ export async function dumpLogSegments(
   options: readonly string[],
 ): Promise<KafkaDump> {
   const main = "org.apache.kafka.tools.DumpLogSegments";
-  const jvm = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", tools.classPath];
+  const jvm = smallJvm(tools.classPath);
   const command = new Deno.Command("java", {
     args: [...jvm, main, ...options, "--files", files.join(",")],
     stdout: "piped",

@@ -2,6 +2,7 @@
 // Maven that can resolve Kafka's jars; without them Kafka's part is skipped.
 
 import assert from "node:assert/strict";
+import { javaProgram } from "../../scripts/testing/java.ts";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
 import { kafkaTools } from "../harness/kafka_tools.ts";
@@ -18,7 +19,7 @@ const driver = new URL("../../scripts/bench/peers/java/Driver.java", import.meta
 
 /** Runs kafka-transactions once for each command, all in one JVM; gives the rows of what it printed, as cells. */
 async function kafkaTransactions(classPath: string, commands: readonly string[]): Promise<string[][][]> {
-  const jvm = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classPath, driver];
+  const jvm = await javaProgram(driver, classPath);
   const child = new Deno.Command("java", { args: jvm, stdin: "piped", stdout: "piped", stderr: "null" })
     .spawn();
   const writer = child.stdin.getWriter();

@@ -1,7 +1,7 @@
 /** Runs the unmodified clients, and reads what they report. All rates are of values only, in 10^6 bytes. */
 
 import type { JavaTools } from "../../golden/java.ts";
-import { runProgram } from "../../checks/check.ts";
+import { mavenClassPath } from "../../testing/java.ts";
 import { JavaProcess } from "./java_process.ts";
 import { ClientFailure, runClient } from "./process.ts";
 
@@ -38,24 +38,11 @@ const TIMEOUT_MS = 180_000;
 
 const source = (file: string) => new URL(`./java/${file}`, import.meta.url).pathname;
 
-/** NATS's client, from what Maven has already or else from Maven Central; null where neither has it. */
-async function natsClassPath(workDir: string): Promise<string | null> {
-  const file = `${workDir}/nats_class_path.txt`;
-  const pom = source("pom.xml");
-  const words = ["-q", "-B", "-f", pom, "dependency:build-classpath", `-Dmdep.outputFile=${file}`];
-  for (const offline of [["-o"], []]) {
-    if ((await runProgram("mvn", [...offline, ...words])).success) {
-      return (await Deno.readTextFile(file)).trim();
-    }
-  }
-  return null;
-}
-
 /** Compiles the Java programs. */
 export async function prepareClients(tools: JavaTools, wanted: { readonly nats: boolean }): Promise<Clients> {
   const classes = `${tools.workDir}/bench-classes`;
   await Deno.mkdir(classes, { recursive: true });
-  const nats = wanted.nats ? await natsClassPath(tools.workDir) : null;
+  const nats = wanted.nats ? await mavenClassPath(source("pom.xml")) : null;
   const classPath = [classes, tools.classPath, ...nats === null ? [] : [nats]].join(":");
   const sources = ["Driver.java", "Load.java", "Transactions.java", ...nats === null ? [] : ["NatsLoad.java"]]
     .map(source);

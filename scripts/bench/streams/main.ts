@@ -55,7 +55,7 @@ const sluice = (path: string): Runner => ({ program }, bootstrap, directory) => 
 ];
 
 async function kafkaStreams(directory: string): Promise<Runner> {
-  const jars = await kafkaJars(directory);
+  const jars = await kafkaJars();
   await run("javac", ["-d", directory, "-cp", jars, `${here}WordCount.java`]);
   return ({ javaClass }, bootstrap, stateDirectory) => [
     ...["java", ...JVM, "-cp", `${directory}:${jars}`],

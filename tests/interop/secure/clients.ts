@@ -2,6 +2,7 @@
 
 import { Admin, type SASLMechanismValue } from "@platformatic/kafka";
 import { Kafka, logLevel } from "kafkajs";
+import { javaProgram } from "../../../scripts/testing/java.ts";
 import { hasProgram } from "../../../scripts/runtimes.ts";
 import {
   type Access,
@@ -94,8 +95,8 @@ function librdkafka(python: string): Promise<SecureClient> {
 async function java(): Promise<SecureClient | null> {
   const tools = await kafkaTools();
   if (tools === null) return null;
-  const words = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", tools.classPath];
-  return await startProcess("java", [...words, `${here}SecureJava.java`], (access) => ({
+  const words = await javaProgram(`${here}SecureJava.java`, tools.classPath);
+  return await startProcess("java", words, (access) => ({
     topic: access.topic,
     configs: { "bootstrap.servers": access.bootstrap, ...javaAccess(access) },
   }));

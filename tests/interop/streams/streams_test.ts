@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { compileJava, mavenClassPath, smallJvm } from "../../../scripts/testing/java.ts";
 import { createTopics } from "../../../src/client/admin/topics.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
@@ -17,33 +18,10 @@ const ROUNDS = 2;
 /** How long the counts may take to be complete once nothing fails any more. */
 const TIMEOUT_MS = 180_000;
 
-async function succeeds(command: string, args: readonly string[]): Promise<boolean> {
-  try {
-    const signal = AbortSignal.timeout(180_000);
-    return (await new Deno.Command(command, { args: [...args], stdout: "null", stderr: "null", signal })
-      .output())
-      .success;
-  } catch {
-    return false;
-  }
-}
-
 /** The class path and the compiled program; null without a JDK or without Maven's jars. */
 async function compiled(): Promise<string | null> {
-  const directory = temporaryDirectory();
-  const file = `${directory}/class_path.txt`;
-  const words = [
-    "-q",
-    "-B",
-    "-f",
-    `${here}pom.xml`,
-    "dependency:build-classpath",
-    `-Dmdep.outputFile=${file}`,
-  ];
-  if (!await succeeds("mvn", ["-o", ...words]) && !await succeeds("mvn", words)) return null;
-  const jars = (await Deno.readTextFile(file)).trim();
-  const isCompiled = await succeeds("javac", ["-cp", jars, "-d", directory, `${here}WordCount.java`]);
-  return isCompiled ? `${directory}:${jars}` : null;
+  const jars = await mavenClassPath(`${here}pom.xml`);
+  return jars === null ? null : await compileJava(`${here}WordCount.java`, jars);
 }
 
 class Instances {
@@ -57,7 +35,7 @@ class Instances {
   }
 
   start(): void {
-    const jvm = ["-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", this.#classPath];
+    const jvm = smallJvm(this.#classPath, 192);
     const args = [...jvm, "WordCount", this.#bootstrap, temporaryDirectory()];
     this.#running.push(new Deno.Command("java", { args, stdout: "null", stderr: "null" }).spawn());
   }

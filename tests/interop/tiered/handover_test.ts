@@ -2,7 +2,7 @@
 // (KIP-405). Needs a JDK and Maven that can resolve Kafka's jars; skipped without them.
 
 import assert from "node:assert/strict";
-import { run } from "../../../scripts/golden/java.ts";
+import { compileJava } from "../../../scripts/testing/java.ts";
 import { startRealKafka } from "../../../scripts/golden/real_kafka.ts";
 import { BrokerProcess, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
@@ -41,10 +41,8 @@ async function fillAndMove(client: WireClient, from: number): Promise<void> {
 }
 
 async function startKafka(name: string, folder: string) {
-  const classes = temporaryDirectory();
   const source = new URL("FolderStorage.java", import.meta.url).pathname;
-  await run("javac", ["-nowarn", "-cp", tools!.classPath, "-d", classes, source]);
-  return await startRealKafka({ ...tools!, classPath: `${classes}:${tools!.classPath}` }, {
+  return await startRealKafka({ ...tools!, classPath: await compileJava(source, tools!.classPath) }, {
     name,
     properties: {
       "remote.log.storage.system.enable": "true",

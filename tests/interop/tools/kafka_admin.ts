@@ -1,6 +1,7 @@
 /** Apache Kafka's command line tools and AdminClient against a cluster, in one JVM; they may be missing. */
 
 import assert from "node:assert/strict";
+import { javaProgram } from "../../../scripts/testing/java.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { startJsonLinesClient } from "../clients/json_lines_client.ts";
 
@@ -92,12 +93,8 @@ export interface KafkaAdmin extends AsyncDisposable {
 export async function startKafkaAdmin(bootstrap: string): Promise<KafkaAdmin | null> {
   const tools = await kafkaTools();
   if (tools === null) return null;
-  const words = ["-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", tools.classPath];
-  const client = await startJsonLinesClient("kafka-tools", "java", [
-    ...words,
-    `${here}KafkaTools.java`,
-    bootstrap,
-  ]);
+  const words = await javaProgram(`${here}KafkaTools.java`, tools.classPath, 384);
+  const client = await startJsonLinesClient("kafka-tools", "java", [...words, bootstrap]);
   const operations = client.admin as unknown as KafkaAdminOperations & {
     tool(args: { main: string; args: string[] }): Promise<Printed>;
   };

@@ -1,5 +1,6 @@
 /** The administrators of all clients. */
 
+import { javaProgram } from "../../../../scripts/testing/java.ts";
 import { hasProgram } from "../../../../scripts/runtimes.ts";
 import { javaClassPath } from "../../clients/java.ts";
 import { startJsonLinesClient } from "../../clients/json_lines_client.ts";
@@ -46,8 +47,8 @@ export const groupAdminKinds: readonly GroupAdminKind[] = [
     start: async (bootstrap) => {
       const jars = await javaClassPath();
       if (jars === null) return null;
-      const options = ["-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", jars];
-      return await program("java", ["java", ...options, `${here}JavaGroups.java`, bootstrap]);
+      const options = await javaProgram(`${here}JavaGroups.java`, jars, 128);
+      return await program("java", ["java", ...options, bootstrap]);
     },
   },
 ];

@@ -1,5 +1,6 @@
 /** The members: every client that the tests know, and our own command line. */
 
+import { javaProgram } from "../../../../scripts/testing/java.ts";
 import { denoPath, hasProgram } from "../../../../scripts/runtimes.ts";
 import { javaClassPath } from "../../clients/java.ts";
 import type { MemberProgram } from "./member.ts";
@@ -80,8 +81,8 @@ const java: MemberProgram = {
   command: async (settings) => {
     const jars = await javaClassPath();
     if (jars === null) return null;
-    const words = ["-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", jars];
-    return ["java", ...words, `${here}JavaMember.java`, JSON.stringify(settings)];
+    const words = await javaProgram(`${here}JavaMember.java`, jars, 128);
+    return ["java", ...words, JSON.stringify(settings)];
   },
 };
 
