@@ -86,7 +86,7 @@ _sluice() {
     2:transaction) words="list describe abort --help" ;;
     2:acl) words="list add remove explain --help" ;;
     2:quota) words="list add remove --help" ;;
-    2:cluster) words="status quorum reassign disks elect drain remove recover handover balance features upgrade log-level --help" ;;
+    2:cluster) words="status quorum connections reassign disks elect drain remove recover handover balance features upgrade log-level --help" ;;
     2:log) words="dump verify --help" ;;
     2:stream) words="run test deploy query reset list logs pause resume remove --help" ;;
     2:context) words="list set use remove --help" ;;
@@ -1090,6 +1090,25 @@ __sluice_words() {
         *) case $cur in
           -*) words="--address --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) words="add remove" ;;
+        esac ;;
+      esac ;;
+    "cluster connections")
+      case $prev in
+        --broker) : ;;
+        --match) : ;;
+        --limit) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--broker --match --limit --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster reassign")

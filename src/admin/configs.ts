@@ -1,8 +1,14 @@
 /** The operations on the configs of topics, groups, one broker and all brokers. */
 
-import { alterConfigs, type ConfigResource, describeConfigs, ResourceType } from "../client/admin/configs.ts";
+import {
+  alterConfigs,
+  type ConfigResource,
+  describeConfigs,
+  resourceText,
+  ResourceType,
+} from "../client/admin/configs.ts";
 import type { Cluster } from "../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../client/errors.ts";
+import { mustSucceed } from "../client/errors.ts";
 import { ClusterRight, GroupRight, type Right, TopicRight } from "../security/acl/rights.ts";
 import { brokerId, changesOf, configChanges, configEntry, groupId, topicName } from "./fields.ts";
 import { operation, OperationError } from "./operation.ts";
@@ -15,12 +21,7 @@ export async function configsOf(
   options: { documentation?: boolean } = {},
 ) {
   await findBroker(cluster, resource);
-  return await describeConfigs(cluster, resource, options).catch((error) => {
-    if (resource.name === "" && error instanceof BrokerError) {
-      mustSucceed(`configs of ${nameOf(resource)}`, { errorCode: error.code });
-    }
-    throw error;
-  });
+  return await describeConfigs(cluster, resource, options);
 }
 
 /** Changes some configs of a resource. */
@@ -31,7 +32,7 @@ export async function setConfigs(
 ): Promise<void> {
   await findBroker(cluster, resource);
   mustSucceed(
-    `set the configs of ${nameOf(resource)}`,
+    `set the configs of ${resourceText(resource)}`,
     await alterConfigs(cluster, resource, changesOf(configs)),
   );
 }
@@ -46,12 +47,6 @@ async function findBroker(cluster: Cluster, { type, name }: ConfigResource): Pro
       `broker ${name} is not in the cluster's metadata: it is unknown or stopped`,
     );
   }
-}
-
-function nameOf({ type, name }: ConfigResource): string {
-  if (type === ResourceType.TOPIC) return `topic "${name}"`;
-  if (type === ResourceType.GROUP) return `group "${name}"`;
-  return name === "" ? "all brokers" : `broker ${name}`;
 }
 
 /** The two operations for one kind of resource. */

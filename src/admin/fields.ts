@@ -135,6 +135,24 @@ export const timestamp: Schema<Long> = either("Unix milliseconds or a time such 
   } satisfies Schema<Long>,
 ]);
 
+/** A time in a query: Unix milliseconds, or text. */
+export function timeParameter(description: string): Schema<Long> {
+  const parse = (text: string) => {
+    const ms = /^\d+$/.test(text) ? parseLong(text) : parseMoment(text);
+    if (ms !== null && ms >= 0) return ms;
+    throw new InvalidValue(
+      `${
+        quoted(text)
+      } is not a time from 1970 on; expected Unix milliseconds or a time such as 2026-01-31T12:00:00Z`,
+    );
+  };
+  const json = {
+    ...timestamp.json,
+    description: `${description} Unix milliseconds, or a time such as \`2026-01-31T12:00:00Z\`.`,
+  };
+  return { json, read: timestamp.read, parse };
+}
+
 /** A place in the log. */
 export function position(description: string): Schema<Position> {
   return {

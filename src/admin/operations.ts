@@ -1,6 +1,7 @@
 /** All operations: every export of these files that `operation` has made. */
 
 import * as acls from "./access/acls.ts";
+import * as connections from "./access/connections.ts";
 import * as explanations from "./access/explain.ts";
 import * as quotas from "./access/quotas.ts";
 import * as users from "./access/users.ts";
@@ -27,6 +28,7 @@ const files: readonly object[] = [
   acls,
   explanations,
   quotas,
+  connections,
   transactions,
   programs,
 ];

@@ -79,6 +79,7 @@ export interface BrokerOptions {
   readonly storeTerms?: LifecycleOptions["storeTerms"];
   /** The schema registry, for topics that validate the schemas of their records. */
   readonly schemas: () => Promise<RegisteredSchemas>;
+  readonly connections: BrokerContext["connections"];
 }
 
 /** The credentials for other nodes; null when they require no authentication. */
@@ -310,6 +311,7 @@ export class Broker {
         },
       }),
       schemas: options.schemas,
+      connections: options.connections,
       schemaChecks: new SchemaChecks(options.schemas, platform),
       descriptions: new TopicDescriptions(metadata),
       fetchSessions: new FetchSessions(platform.random),

@@ -7,6 +7,7 @@ import type { Address } from "../platform/network/network.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { ClientQuotas } from "../server/limits/client_quotas.ts";
 import type { Access } from "../server/access/access.ts";
+import type { ServerConnection } from "../server/connection/connection.ts";
 import type { AutoTopics } from "./auto_topics.ts";
 import type { ControllerChannel } from "./controller_link/controller_channel.ts";
 import type { DiskGuard } from "./disks/disk_guard.ts";
@@ -50,6 +51,8 @@ export interface BrokerContext {
   readonly schemas: () => Promise<RegisteredSchemas>;
   readonly schemaChecks: SchemaChecks;
   readonly fetchSessions: FetchSessions;
+  /** The open connections of clients and of other brokers. */
+  readonly connections: () => readonly ServerConnection[];
   /** True while the controller session is certainly valid, so this broker still leads its partitions. */
   readonly isInTouch: () => boolean;
   /**

@@ -181,6 +181,7 @@ export const catalog: Group = {
         "Show the quorum of controllers, or change its voters",
         () => import("./cluster/quorum.ts"),
       ),
+      command("connections", "List the clients that are connected", () => import("./cluster/connections.ts")),
       command("reassign", "Move partitions to other brokers", () => import("./cluster/reassign.ts")),
       command(
         "disks",

@@ -39,6 +39,10 @@ const clientTable = {
   "sasl.oauthbearer.scope": ofLogins["sasl.oauthbearer.scope"],
   "sasl.oauthbearer.token.command": text("A shell command that prints a token for OAUTHBEARER.", null),
   "sasl.oauthbearer.token.endpoint.url": ofLogins["sasl.oauthbearer.token.endpoint.url"],
+  "sasl.password.command": text(
+    "A program with its arguments that prints the user's password, such as from a keyring. It runs without a shell.",
+    null,
+  ),
   "ssl.cipher.suites": ofNodes["ssl.cipher.suites"],
   "ssl.enabled.protocols": ofNodes["ssl.enabled.protocols"],
   "ssl.endpoint.identification.algorithm": ofNodes["ssl.endpoint.identification.algorithm"],

@@ -6,7 +6,10 @@ import type { HttpRequestInfo } from "../platform/http.ts";
 export { anybody } from "../admin/operation.ts";
 
 /** The caller of an HTTP request. `demand` throws a `Problem` with status 403. */
-export type Sender = Caller;
+export interface Sender extends Caller {
+  /** Throws a `Problem` when the sender may only ask for dry runs. */
+  demandChange?(): void;
+}
 
 /** The context of a request; without a sender it is {@link anybody}. */
 export interface SentInfo extends HttpRequestInfo {

@@ -109,6 +109,7 @@ export class BrokerPart {
       checkConfigs: (settings) => listeners.check(config, settings),
       advertised: listeners.advertised,
       schemas: () => context.schemas.forRecords(),
+      connections: () => listeners.server.clientConnections,
       ...(remote && { tiering: (parts) => remote.tieringFor(parts), storeTerms: () => remote.reportedTerms }),
     });
     context.onFailure(() => broker.stop());

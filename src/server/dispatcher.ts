@@ -69,6 +69,7 @@ export function dispatch(
   const { request } = handler.api;
   reader.refusesLongStrings = true;
   const { clientId } = codecOf(requestHeader, isFlexible(request, apiVersion) ? 2 : 1).decode(reader);
+  if (connection.activity !== undefined) connection.activity.clientId = clientId;
   const context: RequestContext = { apiVersion, correlationId, clientId, connection, receivedMs };
   const called = { handler, context, loop };
   // Some clients send extra bytes after the request, such as librdkafka 2.2 to 2.16. They are ignored, as in Kafka.

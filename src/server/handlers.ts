@@ -11,6 +11,7 @@ import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 import type { VersionRange } from "../protocol/versions.ts";
 import type { Principal } from "../security/principal.ts";
 import type { LoginGate } from "./access/login_gate.ts";
+import type { ConnectionActivity } from "./connection/connection_activity.ts";
 
 /** The connection a request came over. */
 export interface ConnectionInfo {
@@ -29,6 +30,8 @@ export interface ConnectionInfo {
   readonly sendsFiles: boolean;
   /** The preferred maximum size of a response; unlimited by default. */
   readonly answerBytes?: number;
+  /** Missing for a forwarded request. */
+  readonly activity?: ConnectionActivity;
   readonly closed: boolean;
   close(): void;
   /** Logs that a handler failed. Returns false if the connection must close; the caller then rethrows the error. */

@@ -149,6 +149,11 @@ export class Server {
     void this.#acceptAll(name, listener, shared);
   }
 
+  /** The open connections, without those on listeners that only the cluster's own components use. */
+  get clientConnections(): ServerConnection[] {
+    return [...this.#connections].filter(({ listener }) => !this.#unlimited.has(listener));
+  }
+
   /** Closes a listener. Its connections stay open, unless `ends` is set: then they close after their last response. */
   unbind(name: string, { ends }: { readonly ends: boolean }): void {
     this.#listeners.get(name)?.close();

@@ -5,6 +5,8 @@ import { spawnCommand } from "./sluice_command.ts";
 export interface DashboardProcess extends AsyncDisposable {
   /** Without a slash at the end. */
   readonly url: string;
+  /** Its standard error so far. */
+  said(): string;
 }
 
 /** Starts it on a free port of loopback; resolves when it serves. */
@@ -13,16 +15,19 @@ export async function startDashboard(
   env: Readonly<Record<string, string>> = {},
 ): Promise<DashboardProcess> {
   const child = spawnCommand(["dashboard", "--http", "127.0.0.1:0", ...words], env);
-  const errors = new Response(child.stderr).text();
+  let said = "";
+  const errors = child.stderr.pipeThrough(new TextDecoderStream())
+    .pipeTo(new WritableStream({ write: (text) => void (said += text) })).then(() => said);
   const reader = child.stdout.pipeThrough(new TextDecoderStream()).getReader();
   const { value: line = "" } = await reader.read();
   const url = /https?:\S+(?=\/)/.exec(line)?.[0];
   if (url === undefined) throw new Error(`sluice dashboard ended before it served:\n${await errors}`);
   return {
     url,
+    said: () => said,
     async [Symbol.asyncDispose]() {
       child.kill("SIGINT");
-      const [{ code }, said] = await Promise.all([
+      const [{ code }] = await Promise.all([
         child.status,
         errors,
         reader.cancel(),

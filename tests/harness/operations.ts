@@ -192,6 +192,14 @@ async function transactions(ask: Operator): Promise<void> {
   assert.deepEqual(await ask.done("POST", "/cluster/hanging-transactions/abort", {}), { transactions: [] });
 }
 
+/** Only Sluice's brokers list connections; connections_test.ts checks the entries. */
+async function connections(ask: Operator): Promise<void> {
+  const { connections, total, unlisted } = await ask.done("GET", "/cluster/connections?match=no-such-client");
+  assert.deepEqual([connections, total], [[], 0]);
+  for (const { reason } of unlisted) assert.match(reason, /not a Sluice broker/);
+  await ask.refused(404, "GET", "/cluster/connections?broker=77");
+}
+
 /** Neither cluster runs programs; dashboard_streams_test.ts uses these operations on one that does. */
 async function programs(ask: Operator): Promise<void> {
   assert.deepEqual(await ask.done("GET", "/programs"), { isEnabled: false, programs: [] });
@@ -204,7 +212,20 @@ async function programs(ask: Operator): Promise<void> {
 /** Fails for an operation that no step uses, too. */
 export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<void> {
   const ask = new Operator(rest);
-  for (const step of [topics, groups, shareGroups, configs, users, acls, quotas, transactions, programs]) {
+  for (
+    const step of [
+      topics,
+      groups,
+      shareGroups,
+      configs,
+      users,
+      acls,
+      quotas,
+      transactions,
+      connections,
+      programs,
+    ]
+  ) {
     await t.step(step.name, () => step(ask));
   }
   await ask.done("DELETE", "/topics/ops");

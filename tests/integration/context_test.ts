@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
 import { runSluice } from "../harness/sluice_command.ts";
 
 const directory = temporaryDirectory();
@@ -59,6 +60,21 @@ Deno.test("context: a user is kept, with the password if somebody gave it", asyn
   assert.equal(code, 2);
   assert.match(stderr, /missing password.*--password-file FILE or SLUICE_PASSWORD/);
   await done(["topic", "list"], { cwd: elsewhere, env: given });
+
+  // A shell would expand the name of this file.
+  Deno.copyFileSync(`${directory}/bob.txt`, `${directory}/key $ring;`);
+  const fromKeyring = (command: string) => ["--set", `sasl.password.command=${command}`];
+  await done([...set, ...fromKeyring(`cat "${directory}/key $ring;"`)], { cwd: directory, env: given });
+  assert.doesNotMatch(Deno.readTextFileSync(`${directory}/.config/sluice/here.properties`), /b0b/);
+  await done(["topic", "list"], { cwd: elsewhere, env: { SLUICE_PASSWORD: "of another cluster" } });
+  for (
+    const [command, reason] of [
+      ["cat absent", /sasl.password.command: the command failed with 1: .*absent/],
+      ["no-such-program", /the command was not found/],
+      ["true", /printed no password/],
+      ["cat 'a", /quotes in pairs/],
+    ] as const
+  ) assert.match((await runCommand(["topic", "list", ...fromKeyring(command)], { env })).stderr, reason);
 });
 
 Deno.test("context: where no broker answers, the context that names the address is told", async () => {

@@ -6,6 +6,7 @@ import { bootstrapOf, startBroker, temporaryDirectory } from "../harness/broker.
 import { TestAuthority } from "../harness/certificates.ts";
 import { runCommand } from "../harness/command.ts";
 import { startDashboard } from "../harness/dashboard_process.ts";
+import { eventually } from "../harness/eventually.ts";
 import { eventWhere } from "../harness/events.ts";
 import { Rest } from "../harness/rest.ts";
 
@@ -51,6 +52,23 @@ Deno.test("it serves all contexts, also beside one that is down, and --read-only
       /--read-only/,
     );
   }
+  const reset = { to: "earliest", topics: [{ topic: "orders" }] };
+  for (
+    const [path, body, flag] of [
+      ["/topics/new", {}, "validateOnly"],
+      ["/admin/rebalance", {}, "dryRun"],
+      ["/consumer-groups/readers/reset", reset, "dryRun"],
+    ] as const
+  ) {
+    await root.done("POST", path, { ...body, [flag]: true });
+    for (const refused of [body, { ...body, [flag]: false }]) {
+      assert.match((await root.refused(403, "POST", path, { body: refused })).detail, /--read-only/);
+    }
+  }
+  assert.deepEqual([await namesOf(root), (await root.done("GET", "/consumer-groups")).groups], [
+    ["orders"],
+    [],
+  ]);
   await root.refused(403, "GET", "/topics", { headers: { origin: "https://other.example" } });
   assert.equal((await root.done("GET", "/topics/orders/records")).records.length, 1);
 });
@@ -118,6 +136,7 @@ Deno.test("with a login each user acts as themselves, whatever login the command
       "/acls",
       "/users",
       "/programs",
+      "/cluster/connections",
       "/cluster/hanging-transactions",
       "/subjects",
     ]
@@ -136,6 +155,13 @@ Deno.test("with a login each user acts as themselves, whatever login the command
   await as("admin:a").done("PATCH", "/users/alice", { password: "new" });
   assert.deepEqual(await namesOf(as("alice:new")), ["mine"]);
   await as().refused(401, "GET", "/topics", { headers });
+  const changes = () =>
+    [...dashboard.said().matchAll(/ change cluster=\S+ user="(.*)" request="(.*)"/g)].map((one) =>
+      one.slice(1).join(" ")
+    );
+  await eventually(() =>
+    assert.deepEqual(changes().slice(3), ["admin POST /acls", "admin PATCH /users/alice"])
+  );
 });
 
 Deno.test("a cluster that checks no passwords lets nobody log in", async () => {

@@ -2,8 +2,10 @@
 
 import assert from "node:assert/strict";
 import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
+import { clientOf } from "../harness/client.ts";
 import { runCommand } from "../harness/command.ts";
 import { Rest } from "../harness/rest.ts";
+import { writeTransactions } from "../harness/transaction_states.ts";
 
 const shared = sharedBroker({ http: "127.0.0.1:0", configs: { "transaction.state.log.num.partitions": 1 } });
 const rest = () => new Rest(shared.broker.httpUrl);
@@ -14,6 +16,7 @@ interface Found {
   readonly partition: number;
   readonly offset: number;
   readonly key: string;
+  readonly transaction?: string;
 }
 
 /** Follows a search to its end; `between` runs after its first step. */
@@ -117,4 +120,36 @@ Deno.test("an invalid filter is refused in the same words everywhere", async () 
   }
   const { code, stderr } = await sluice(["consume", "empty", "--exit", "--filter", "total"]);
   assert.deepEqual([code, stderr.includes(reason)], [2, true]);
+});
+
+Deno.test("since and until take times as text", async () => {
+  const records = [10, 11, 12].map((hour) => ({
+    key: `${hour}`,
+    value: "",
+    timestamp: `2126-01-31T${hour}:00:00Z`,
+  }));
+  await rest().done("POST", "/topics/timed", { configs: { "message.timestamp.after.max.ms": 2 ** 52 } });
+  await rest().done("POST", "/topics/timed/produce", { records });
+  const found = await search("timed", { since: "2126-01-31T12:00+01:00", until: "2126-01-31T12:00:00Z" });
+  assert.deepEqual(found.records.map(({ key }) => key), ["11"]);
+  for (const since of ["soon", "-1", "1969-01-01", "2026-02-31"]) {
+    const { detail } = await rest().refused(400, "GET", `/topics/timed/records?since=${since}`);
+    assert.match(detail, /"since": .* is not a time/);
+  }
+});
+
+Deno.test("records of aborted and open transactions are marked", async () => {
+  await rest().done("POST", "/topics/marked", { partitions: 1 });
+  using cluster = clientOf([shared.address]);
+  await writeTransactions(cluster, "marked", "marker");
+  for (const query of [{ order: "oldest" }, { order: "newest" }, { limit: "1" }]) {
+    const { records } = await search("marked", query);
+    assert.deepEqual(
+      records.sort((a, b) => a.offset - b.offset).map(({ key, transaction }) => [key, transaction]),
+      [["committed", undefined], ["aborted", "aborted"], ["open", "pending"], ["plain", undefined]],
+    );
+  }
+  assert.deepEqual((await search("marked", { isolation: "read_committed" })).records.map(({ key }) => key), [
+    "committed",
+  ]);
 });

@@ -4,7 +4,6 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { type Position, startingPoints } from "../../client/consumer/positions.ts";
 import { BrokerError } from "../../client/errors.ts";
@@ -14,6 +13,7 @@ import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { freshTopic } from "../topics/partitions.ts";
+import { type FetchedWithStates, fetchWithStates, type TransactionState } from "./fetch_with_states.ts";
 import type { Filter } from "./filter.ts";
 
 /** The maximum size of one fetch. It is small so that the node's other clients do not wait long. */
@@ -53,7 +53,7 @@ export interface SearchOptions {
   /** Decodes records, and calls `visit` for each while it returns true. */
   forEach(fetched: FetchedRecords, visit: (record: ReadableRecord) => boolean): Promise<void>;
   /** Receives a match, which is valid only during the call. */
-  onMatch(record: ReadableRecord, partition: number): void;
+  onMatch(record: ReadableRecord, partition: number, transaction: TransactionState | undefined): void;
   /** Whether the caller has no room for further matches. */
   isFull(): boolean;
 }
@@ -77,6 +77,9 @@ export async function searchRanges(
     end: endOffset,
   }));
 }
+
+/** Receives a record, and returns whether it wants more. */
+type Visit = (record: ReadableRecord, source: FetchedWithStates) => boolean;
 
 const isOpen = ({ next, end }: ScanRange) => next < end;
 
@@ -130,12 +133,12 @@ export class SearchStep {
   async #readForward(range: ScanRange, wanted: number): Promise<void> {
     const { filter, scan, isFull, onMatch } = this.#options;
     const enough = this.#matches + wanted;
-    await this.#readOnce(range, (record) => {
+    await this.#readOnce(range, (record, source) => {
       if (this.#matches >= enough || this.scanned >= scan || isFull()) return false;
       this.scanned++;
       if (!filter.matches(record, range.partition)) return true;
       this.#matches++;
-      onMatch(record, range.partition);
+      onMatch(record, range.partition, source.stateAt(record.offset));
       return true;
     });
   }
@@ -147,15 +150,20 @@ export class SearchStep {
     const start = Math.max(range.next, end - Math.min(this.#window, scan - this.scanned));
     const window = { partition, next: start, end };
     const bytesBefore = this.#bytes;
-    const last: { readonly record: ReadableRecord; readonly ordinal: number }[] = [];
+    const last: {
+      readonly record: ReadableRecord;
+      readonly ordinal: number;
+      readonly state: TransactionState | undefined;
+    }[] = [];
     let [count, hasMore] = [0, false];
-    const visit = (record: ReadableRecord) => {
+    const visit: Visit = (record, source) => {
       count++;
       if (!filter.matches(record, partition)) return true;
       const { offset, timestamp, key, value, headers, decodedKey, decodedValue } = record;
       last.push({
         record: { offset, timestamp, key, value, headers, decodedKey, decodedValue },
         ordinal: count,
+        state: source.stateAt(offset),
       });
       if (last.length > wanted) hasMore = last.shift() !== undefined;
       return true;
@@ -172,9 +180,9 @@ export class SearchStep {
     }
     let unread = 0;
     while (last.length > 0 && (range.end === end || !isFull())) {
-      const { record, ordinal } = last.pop()!;
+      const { record, ordinal, state } = last.pop()!;
       this.#matches++;
-      onMatch(record, partition);
+      onMatch(record, partition, state);
       [range.end, unread] = [record.offset, ordinal - 1];
     }
     const isWhole = !hasMore && last.length === 0;
@@ -186,30 +194,36 @@ export class SearchStep {
   }
 
   /** Fetches once, and moves `range.next` past the records that `visit` accepts. False when the broker sent nothing. */
-  async #readOnce(range: ScanRange, visit: (record: ReadableRecord) => boolean): Promise<boolean> {
+  async #readOnce(range: ScanRange, visit: Visit): Promise<boolean> {
     const { topic, isolation, forEach } = this.#options;
     const place = { topic, partition: range.partition };
     const fetch = (maxWaitMs: number) =>
-      fetchOnce(this.#cluster, place, { offset: range.next, maxBytes: FETCH_BYTES, maxWaitMs, isolation })
+      fetchWithStates(this.#cluster, place, {
+        offset: range.next,
+        maxBytes: FETCH_BYTES,
+        maxWaitMs,
+        isolation,
+      })
         .catch((error) => {
           if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
           throw error;
         });
-    let fetched = await fetch(0);
-    if (fetched === null || fetched.isEmpty) {
+    let source = await fetch(0);
+    if (source === null || source.fetched.isEmpty) {
       // An empty response does not mean the end: quotas and remote storage also cause empty responses.
       const [bounds] = await startingPoints(this.#cluster, [place], { at: "start" }, isolation);
       if (range.next < bounds!.startOffset || range.next >= bounds!.endOffset) {
         range.next = range.next < bounds!.startOffset ? Math.min(bounds!.startOffset, range.end) : range.end;
         return true;
       }
-      fetched = await fetch(RETRY_WAIT_MS);
-      if (fetched === null || fetched.isEmpty) return false;
+      source = await fetch(RETRY_WAIT_MS);
+      if (source === null || source.fetched.isEmpty) return false;
     }
+    const { fetched } = source;
     let next = Math.min(fetched.nextOffset, range.end);
     await forEach(fetched, (record) => {
       if (record.offset >= range.end) return false;
-      if (visit(record)) return true;
+      if (visit(record, source)) return true;
       next = record.offset;
       return false;
     });

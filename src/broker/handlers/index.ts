@@ -50,6 +50,7 @@ import { describeShareGroupOffsetsHandler } from "./90_describe_share_group_offs
 import { alterShareGroupOffsetsHandler } from "./91_alter_share_group_offsets.ts";
 import { deleteShareGroupOffsetsHandler } from "./92_delete_share_group_offsets.ts";
 import { findSchemaHandler } from "./1000_find_schema.ts";
+import { listConnectionsHandler } from "./1001_list_connections.ts";
 import { forwardedHandlers } from "./forwarded.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";
 
@@ -105,6 +106,7 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     audit.watched(alterShareGroupOffsetsHandler(broker)),
     audit.watched(deleteShareGroupOffsetsHandler(broker)),
     findSchemaHandler(broker, audit),
+    listConnectionsHandler(broker),
     ...forwardedHandlers(broker),
   ];
 }

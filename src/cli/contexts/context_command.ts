@@ -19,7 +19,7 @@ import { readTextFile } from "../shared/terminal/files.ts";
 import { forgetBrokers } from "../shared/connection/met_brokers.ts";
 import { argument, message, string } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
-import { hasPassword, readPassword } from "../shared/connection/password.ts";
+import { commandWords, hasPassword, readPassword } from "../shared/connection/password.ts";
 
 const name = argument(string({ metavar: "CONTEXT" }));
 
@@ -59,6 +59,13 @@ async function keptSettings(options: AccessOptions, context: CliContext): Promis
     if (path) settings.set(name, context.process.absolutePath(path));
   }
   const { user } = options;
+  const command = settings.get("sasl.password.command");
+  if (command) {
+    // Validates the command: this throws for unpaired quotes.
+    commandWords(command);
+    if (options.passwordFile === undefined) return settings;
+    throw new UsageError("expected either --password-file or sasl.password.command");
+  }
   if (user === undefined) return settings;
   const { jaasOfUser, placeOfPassword } = await import("../shared/connection/login.ts");
   const place = placeOfPassword(user, options);
@@ -70,7 +77,7 @@ export const setCommand = defineCommand({
   options: { name },
   sharedOptions: connectionFlags,
   description:
-    message`Saves the addresses of a cluster and your credentials under a name, and makes it the current context. Only you can read the file. The password is saved if it came from --password-file or SLUICE_PASSWORD; otherwise each command prompts for it.`,
+    message`Saves the addresses of a cluster and your credentials under a name, and makes it the current context. Only you can read the file. The password is saved if it came from --password-file or SLUICE_PASSWORD; otherwise each command prompts for it, or runs the program of sasl.password.command.`,
   examples: [
     [
       "sluice context set production -b kafka-1:9092 --config my.properties",
@@ -79,6 +86,10 @@ export const setCommand = defineCommand({
     [
       "sluice context set trial -b kafka-2:9092 --user bob --password-file bob.txt",
       "A cluster with a user and password",
+    ],
+    [
+      "sluice context set a -b a:9092 --user bob --set sasl.password.command='pass a'",
+      "The password stays in a keyring or a password manager",
     ],
   ],
   async run(options, context) {

@@ -34,6 +34,13 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
     logger,
     isReadOnly: options.readOnly,
     hostNames: [address.host, process.hostName(), ...options.hosts],
+    onChange({ cluster, user, method, path }) {
+      if (user === null) return;
+      const time = new Date(platform.clock.wallMs()).toISOString();
+      logger.warn(
+        `${time} change cluster=${cluster} user=${JSON.stringify(user)} request="${method} ${path}"`,
+      );
+    },
   });
   const server = await listenHttp(
     platform.http,

@@ -74,10 +74,13 @@ export class RecordWriter {
   /** For each draft, its record or the reason why it does not match the schema. */
   async write(drafts: readonly Draft[]): Promise<(ProducerRecord | string)[]> {
     const [keys, values] = [await this.#encode(drafts, "key"), await this.#encode(drafts, "value")];
+    const hint = this.#options.format === "csv"
+      ? "; CSV cells are text unless --json-column names their column"
+      : "";
     return drafts.map((draft, index) => {
       const [key, value] = [keys[index] ?? null, values[index] ?? null];
       if (key instanceof SchemaError) return `the key does not match its schema: ${key.message}`;
-      if (value instanceof SchemaError) return `the value does not match its schema: ${value.message}`;
+      if (value instanceof SchemaError) return `the value does not match its schema: ${value.message}${hint}`;
       return { ...draft, key, value };
     });
   }

@@ -22,6 +22,14 @@ function isOfOneBroker({ type, name }: ConfigResource): boolean {
   return type === ResourceType.BROKER_LOGGER || (type === ResourceType.BROKER && name !== "");
 }
 
+/** Names a resource in messages. */
+export function resourceText({ type, name }: ConfigResource): string {
+  if (type === ResourceType.TOPIC) return `topic "${name}"`;
+  if (type === ResourceType.GROUP) return `group "${name}"`;
+  if (type === ResourceType.CLIENT_METRICS) return `client metrics "${name}"`;
+  return name === "" ? "all brokers" : `broker ${name}`;
+}
+
 /** Where a value comes from, in the order of Kafka's numbers. */
 const sources = [
   "unknown",
@@ -61,7 +69,7 @@ export async function describeConfigs(
     ? await cluster.send(Number(name), describeConfigsApi, request)
     : await cluster.sendToAny(describeConfigsApi, request);
   const result = response.results[0] ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, configs: [] };
-  mustSucceed(`configs of "${name}"`, result);
+  mustSucceed(`configs of ${resourceText({ type, name })}`, result);
   return result.configs.map((one): ConfigEntry => ({
     name: one.name,
     value: one.value,

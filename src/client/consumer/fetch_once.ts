@@ -18,6 +18,8 @@ export interface FetchOnceOptions {
   /** How long the broker may wait for a first record, in milliseconds. By default it does not wait. */
   readonly maxWaitMs?: number;
   readonly isolation: Isolation;
+  /** With `read_committed`, whether the records of aborted transactions are visited too. */
+  readonly keepsAborted?: boolean;
 }
 
 /**
@@ -49,7 +51,7 @@ async function askLeader(
   place: FetchPlace,
   options: FetchOnceOptions,
 ): Promise<LeaderAnswer<FetchedRecords> | undefined> {
-  const { maxBytes, maxWaitMs = 0, isolation } = options;
+  const { maxBytes, maxWaitMs = 0, isolation, keepsAborted = false } = options;
   const { request, maxVersion } = fetchRequestOf([place], {
     ...defaultFetcherOptions,
     isolation,
@@ -68,6 +70,8 @@ async function askLeader(
     records: answer.errorCode === ErrorCode.NONE ? answer.records ?? new Uint8Array(0) : new Uint8Array(0),
     fromOffset: place.offset,
     highWatermark: answer.highWatermark,
+    ...isolation === "read_committed" && { endOffset: answer.lastStableOffset },
+    keepsAborted,
     abortedTransactions: isolation === "read_committed" ? answer.abortedTransactions ?? [] : null,
   });
   return { errorCode: answer.errorCode, result };

@@ -4,6 +4,7 @@ import { BatchCursor, BatchView, verifyBatch } from "../../records/batch.ts";
 import { readControlKey } from "../../records/control_record.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { RecordCursor } from "../../records/record.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
 import { DecodeError } from "../../core/errors.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import { runSteps, type Work } from "../../core/work/runner.ts";
@@ -31,6 +32,8 @@ export interface FetchedOptions {
   readonly endOffset?: number;
   /** Null to read records of open and aborted transactions as well. */
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
+  /** Whether the records of `abortedTransactions` are visited too; see {@link FetchedRecords.isAborted}. */
+  readonly keepsAborted?: boolean;
 }
 
 export class FetchedRecords implements TopicPartition {
@@ -44,6 +47,8 @@ export class FetchedRecords implements TopicPartition {
   readonly endOffset: number;
   readonly #batches: readonly BatchView[];
   readonly #aborted: readonly AbortedTransaction[] | null;
+  readonly #keepsAborted: boolean;
+  #committed: ReadonlySet<BatchView> | undefined;
   readonly #sizeBytes: number;
 
   /** Throws {@link DecodeError} when a batch is damaged. */
@@ -54,6 +59,7 @@ export class FetchedRecords implements TopicPartition {
     this.highWatermark = options.highWatermark;
     this.endOffset = options.endOffset ?? options.highWatermark;
     this.#aborted = options.abortedTransactions;
+    this.#keepsAborted = options.keepsAborted ?? false;
     this.#sizeBytes = options.records.length;
     this.#batches = wholeBatches(this, options.records);
     this.nextOffset = Math.max(this.fromOffset, this.#batches.at(-1)?.nextOffset ?? 0);
@@ -81,6 +87,22 @@ export class FetchedRecords implements TopicPartition {
   /** The batches that are visible to applications, in their stored form. */
   get batches(): readonly BatchView[] {
     return this.#visibleBatches();
+  }
+
+  /** Whether the record at an offset was written in a transaction. */
+  isTransactional(offset: number): boolean {
+    return this.#batchAt(offset).isTransactional;
+  }
+
+  /** Whether the record at an offset belongs to one of the aborted transactions that the broker has named. */
+  isAborted(offset: number): boolean {
+    this.#committed ??= new Set(this.#batches.filter(visibility(this.#aborted)));
+    return !this.#committed.has(this.#batchAt(offset));
+  }
+
+  #batchAt(offset: number): BatchView {
+    const batches = this.#batches;
+    return batches[partitionPoint(batches.length, (index) => batches[index]!.lastOffset < offset)]!;
   }
 
   /** The memory that it holds. */
@@ -140,7 +162,7 @@ export class FetchedRecords implements TopicPartition {
   }
 
   #visibleBatches(): BatchView[] {
-    return this.#batches.filter(visibility(this.#aborted));
+    return this.#batches.filter(visibility(this.#keepsAborted ? null : this.#aborted));
   }
 }
 

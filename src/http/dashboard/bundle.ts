@@ -1455,13 +1455,13 @@ function FormDialog({ title, action, danger, ready = true, wide, closing = "Canc
     })
   });
 }
-function DialogButton({ label, name, look = "", children }) {
+function DialogButton({ label, name, look = "", hasPreview = false, children }) {
   const isOpen = useSignal(false);
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
       /* @__PURE__ */ jsx("button", {
         type: "button",
-        class: \`button changes \${look}\`,
+        class: \`button \${hasPreview ? "" : "changes"} \${look}\`,
         "aria-label": name,
         onClick: () => isOpen.value = true,
         children: label
@@ -2209,6 +2209,7 @@ function MovesDialog({ title, options = "", plan, start, onClose, children }) {
   const planned = useSignal(null);
   const hasStarted = useSignal(false);
   const moves = planned.value?.options === options ? planned.value.moves : null;
+  const isReadOnly = session.value.remote?.isReadOnly === true;
   const submit = async () => {
     if (moves === null)
       planned.value = { ...await plan(), options };
@@ -2222,7 +2223,7 @@ function MovesDialog({ title, options = "", plan, start, onClose, children }) {
     title,
     action: moves === null ? "Preview" : "Start",
     wide: true,
-    ready: !hasStarted.value && moves?.length !== 0,
+    ready: !hasStarted.value && moves?.length !== 0 && !(isReadOnly && moves !== null),
     closing: hasStarted.value ? "Close" : "Cancel",
     onSubmit: submit,
     onClose,
@@ -2270,6 +2271,7 @@ function BalanceButton() {
   };
   return /* @__PURE__ */ jsx(DialogButton, {
     label: "Balance",
+    hasPreview: true,
     children: (close) => /* @__PURE__ */ jsx(MovesDialog, {
       title: "Balance the brokers",
       plan: () => request("GET", "/admin/assignment-plan?maxMoves=5000"),
@@ -2316,6 +2318,7 @@ function Broker({ id }) {
         crumb: { label: "Brokers", href: "#/brokers" },
         children: /* @__PURE__ */ jsx(DialogButton, {
           label: "Drain",
+          hasPreview: true,
           children: (close) => /* @__PURE__ */ jsx(DrainDialog, {
             id,
             onClose: close
@@ -2329,7 +2332,80 @@ function Broker({ id }) {
   });
 }
 
-var REFRESH_MS = 3000;
+var REFRESH_MS = 5000;
+var MAX_ROWS3 = 200;
+function ConnectionTable({ connections, total }) {
+  return /* @__PURE__ */ jsx(Panel, {
+    title: plural(total, "connection"),
+    aside: total > connections.length && \`the \${count(connections.length)} with the most bytes\`,
+    flush: true,
+    children: total === 0 ? /* @__PURE__ */ jsx(Empty, {
+      title: "No connection to show"
+    }) : /* @__PURE__ */ jsx(ColumnTable, {
+      label: "Connections",
+      rows: connections,
+      keyOf: ({ broker, listener, host, port }) => [broker, listener, host, port].join(),
+      columns: [
+        { head: "Client id", cell: ({ clientId }) => clientId ?? UNKNOWN },
+        { head: "User", cell: ({ user }) => user ?? "not logged in" },
+        { head: "Host", cell: ({ host }) => host },
+        { head: "Software", cell: ({ software }) => software ?? UNKNOWN },
+        { head: "Broker", class: "number", cell: ({ broker }) => broker },
+        { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
+        { head: "Open", class: "number", cell: ({ openMs }) => duration(openMs) },
+        { head: "Idle", class: "number", cell: ({ idleMs }) => duration(idleMs) },
+        { head: "Received", class: "number", cell: ({ receivedBytes }) => bytes(receivedBytes) },
+        { head: "Sent", class: "number", cell: ({ sentBytes }) => bytes(sentBytes) }
+      ]
+    })
+  });
+}
+function Connections() {
+  const match = useAddress("find");
+  const query = new URLSearchParams({ match: match.value, limit: String(MAX_ROWS3) });
+  const listing = useAnswer(\`/cluster/connections?\${query}\`, { everyMs: REFRESH_MS });
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Connections",
+        crumb: { label: "Brokers", href: "#/brokers" },
+        lead: "The clients that are connected to the brokers, with the bytes that a broker has received and sent."
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          /* @__PURE__ */ jsx(TextField, {
+            label: "Find",
+            type: "search",
+            value: match,
+            placeholder: "user, client id, host or software"
+          }),
+          /* @__PURE__ */ jsx(Loaded, {
+            of: listing,
+            children: (answer) => /* @__PURE__ */ jsxs(Fragment, {
+              children: [
+                [...Map.groupBy(answer.unlisted, ({ reason }) => reason)].map(([reason, all]) => /* @__PURE__ */ jsxs(Note, {
+                  children: [
+                    "The connections of broker ",
+                    all.map(({ broker }) => broker).join(", "),
+                    " are missing: ",
+                    reason,
+                    "."
+                  ]
+                }, reason)),
+                /* @__PURE__ */ jsx(ConnectionTable, {
+                  ...answer
+                })
+              ]
+            })
+          })
+        ]
+      })
+    ]
+  });
+}
+
+var REFRESH_MS2 = 3000;
 var tones = { running: "good", failing: "bad", paused: "plain" };
 var stateOf = ({ state }) => /* @__PURE__ */ jsx(Chip, {
   tone: tones[state] ?? "warn",
@@ -2339,7 +2415,7 @@ var linkTo = ({ name }) => /* @__PURE__ */ jsx("a", {
   href: hrefOf(["programs", name]),
   children: name
 });
-var usePrograms = () => useAnswer(runsPrograms.value ? "/programs" : null, { everyMs: REFRESH_MS });
+var usePrograms = () => useAnswer(runsPrograms.value ? "/programs" : null, { everyMs: REFRESH_MS2 });
 function Instances({ programs }) {
   const rows = programs.flatMap(({ name, brokers }) => brokers.map((one) => ({ name, ...one })));
   if (rows.length === 0)
@@ -2422,7 +2498,7 @@ function ProgramList() {
 function ProgramPage({ name }) {
   const listing = usePrograms();
   const logs = useAnswer(\`\${path("programs", name, "logs")}?last=500\`, {
-    everyMs: REFRESH_MS
+    everyMs: REFRESH_MS2
   });
   const program = listing.answer?.programs.find((one) => one.name === name);
   const [label, action] = program?.state === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
@@ -2729,7 +2805,7 @@ function SchemaView({ schema: { type, id, subject, version }, title }) {
   });
 }
 
-var MAX_ROWS3 = 300;
+var MAX_ROWS4 = 300;
 var DIFF_MS = 2000;
 var LEVELS = ["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, \`\${level}_TRANSITIVE\`]).concat("NONE");
 var typeOf = ({ schemaType = "AVRO" }) => SCHEMA_TYPES[schemaType] ?? schemaType;
@@ -2833,7 +2909,7 @@ function Schemas() {
                     title: "No subjects"
                   }) : /* @__PURE__ */ jsx(ColumnTable, {
                     label: "Subjects",
-                    rows: rows.slice(0, MAX_ROWS3),
+                    rows: rows.slice(0, MAX_ROWS4),
                     keyOf: ({ subject }) => subject,
                     columns: [
                       {
@@ -2849,11 +2925,11 @@ function Schemas() {
                       { head: "Id", class: "number", cell: ({ id }) => id }
                     ]
                   }),
-                  rows.length > MAX_ROWS3 && /* @__PURE__ */ jsxs("p", {
+                  rows.length > MAX_ROWS4 && /* @__PURE__ */ jsxs("p", {
                     class: "quiet more",
                     children: [
                       "The first ",
-                      MAX_ROWS3,
+                      MAX_ROWS4,
                       " of ",
                       rows.length,
                       " are shown."
@@ -3306,10 +3382,17 @@ function Brokers() {
   const racks = Map.groupBy(brokers, ({ rack, host }) => rack ?? (isRack ? host : NO_RACK));
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
-      /* @__PURE__ */ jsx(PageHead, {
+      /* @__PURE__ */ jsxs(PageHead, {
         title: "Brokers",
         lead: "The brokers with their leaders and replicas. Controllers vote on the metadata; one of them is active.",
-        children: brokers.length > 1 && /* @__PURE__ */ jsx(BalanceButton, {})
+        children: [
+          /* @__PURE__ */ jsx("a", {
+            class: "button",
+            href: hrefOf(["brokers", "connections"]),
+            children: "Connections"
+          }),
+          brokers.length > 1 && /* @__PURE__ */ jsx(BalanceButton, {})
+        ]
       }),
       /* @__PURE__ */ jsxs("div", {
         class: "stack",
@@ -4579,10 +4662,10 @@ function Bench({ node, choose }) {
     ]
   });
 }
-var REFRESH_MS2 = 1000;
+var REFRESH_MS3 = 1000;
 function Laboratory() {
   const { answer, problem, askAgain } = useAnswer("/demo/nodes", {
-    everyMs: REFRESH_MS2
+    everyMs: REFRESH_MS3
   });
   const chosen = useSignal(null);
   return /* @__PURE__ */ jsxs(Fragment, {
@@ -5620,22 +5703,35 @@ function cellOf(text) {
   const isFormula = /^(\\s*[=+\\-@]|[\\t\\r\\n])/.test(text) && !/^-\\d+(\\.\\d+)?$/.test(text);
   return /^[\\d.-]*$/.test(text) && !isFormula ? text : \`"\${isFormula ? "'" : ""}\${text.replaceAll('"', '""')}"\`;
 }
+var LAST_COLUMNS = ["headers", "keyFormat", "valueFormat", "transaction"];
 var rowOf = (cells) => \`\${cells.map(cellOf).join(",")}\\r
 \`;
+function cellsOf(record, part) {
+  const [decoded, base64, text = null] = [decodedOf(record, part), record[\`\${part}Base64\`], record[part]];
+  if (decoded !== undefined)
+    return { text: decoded, format: "decoded" };
+  if (base64 !== undefined)
+    return { text: base64, format: "base64" };
+  return text === null ? { text: "", format: "null" } : { text, format: "text" };
+}
 var exportFormats = {
   jsonl: { mediaType: "application/x-ndjson", head: () => "", line: (record) => \`\${printExact(record)}
 \` },
   csv: {
     mediaType: "text/csv",
-    head: (columns) => \`\\uFEFF\${rowOf(["partition", "offset", "timestamp", "key", ...columns, "value", "headers"])}\`,
+    head: (columns) => \`\\uFEFF\${rowOf(["partition", "offset", "timestamp", "key", ...columns, "value", ...LAST_COLUMNS])}\`,
     line(json, columns) {
       const record = storedRecord(json);
+      const [key, value] = [cellsOf(record, "key"), cellsOf(record, "value")];
       return rowOf([
         ...[record.partition, record.offset, record.timestamp].map(String),
-        textOf(record, "key") ?? "",
+        key.text,
         ...columns.map((path) => fieldOf(record, path)),
-        textOf(record, "value") ?? "",
-        record.headers.length === 0 ? "" : printExact(record.headers)
+        value.text,
+        record.headers.length === 0 ? "" : printExact(record.headers),
+        key.format,
+        value.format,
+        record.transaction ?? ""
       ]);
     }
   }
@@ -6089,6 +6185,10 @@ class RecordSearch {
 }
 
 var PREVIEW = 160;
+var transactionNotes = {
+  aborted: "Its transaction was aborted. Consumers of committed records skip it.",
+  pending: "Its transaction is open, or follows an open one. Consumers of committed records wait before it."
+};
 function preview(text) {
   return visibleLines((text ?? "null").slice(0, PREVIEW).replaceAll(\`\\r
 \`, \`
@@ -6144,9 +6244,20 @@ function RecordRows({ record, paths }) {
             "data-field": path,
             children: preview(fieldOf(record, path))
           }, path)),
-          /* @__PURE__ */ jsx("td", {
+          /* @__PURE__ */ jsxs("td", {
             class: "mono clip value",
-            children: preview(textOf(record, "value"))
+            children: [
+              record.transaction && /* @__PURE__ */ jsxs(Fragment, {
+                children: [
+                  /* @__PURE__ */ jsx(Chip, {
+                    tone: "warn",
+                    children: record.transaction
+                  }),
+                  " "
+                ]
+              }),
+              preview(textOf(record, "value"))
+            ]
           })
         ]
       }),
@@ -6173,6 +6284,10 @@ function RecordRows({ record, paths }) {
                     children: "link to this record"
                   })
                 ]
+              }),
+              record.transaction && /* @__PURE__ */ jsx(Note, {
+                tone: "warn",
+                children: transactionNotes[record.transaction]
               }),
               /* @__PURE__ */ jsx("div", {
                 class: "changes",
@@ -6550,7 +6665,7 @@ function CreateTopic({ onClose }) {
   });
 }
 
-var MAX_ROWS4 = 300;
+var MAX_ROWS5 = 300;
 var columns3 = [
   {
     id: "name",
@@ -6683,7 +6798,7 @@ function Topics() {
               keyOf: ({ name }) => name,
               columns: columns3,
               order: "name",
-              most: MAX_ROWS4
+              most: MAX_ROWS5
             })
           }),
           layout.value?.omittedTopics !== undefined && /* @__PURE__ */ jsxs("p", {
@@ -6699,11 +6814,11 @@ function Topics() {
               " shows all."
             ]
           }),
-          shown.length > MAX_ROWS4 && /* @__PURE__ */ jsxs("p", {
+          shown.length > MAX_ROWS5 && /* @__PURE__ */ jsxs("p", {
             class: "quiet",
             children: [
               "The first ",
-              MAX_ROWS4,
+              MAX_ROWS5,
               " of ",
               count(shown.length),
               " are shown; find the others by name."
@@ -6914,6 +7029,8 @@ function Screen() {
     case "":
       return /* @__PURE__ */ jsx(Overview, {});
     case "brokers":
+      if (name === "connections")
+        return /* @__PURE__ */ jsx(Connections, {});
       return name === undefined ? /* @__PURE__ */ jsx(Brokers, {}) : /* @__PURE__ */ jsx(Broker, {
         id: name
       });

@@ -13,7 +13,7 @@ import { OriginCheck } from "../origin/origin_check.ts";
 import { pathOf, withUrl } from "../origin/url.ts";
 import { Problem } from "../rest/problem.ts";
 import { matchRoute } from "../rest/routes.ts";
-import { anybody } from "../sender.ts";
+import { anybody, type Sender } from "../sender.ts";
 import { type AccessFor, Logins } from "./logins.ts";
 import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
 
@@ -23,12 +23,22 @@ export interface RemoteCluster {
   readonly access: RemoteAccess | AccessFor;
 }
 
+/** A request that has changed a cluster. */
+export interface Change {
+  readonly cluster: string;
+  /** Null without logins. */
+  readonly user: string | null;
+  readonly method: string;
+  readonly path: string;
+}
+
 export interface RemoteOptions {
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
   readonly logger: Logger;
   readonly isReadOnly: boolean;
   /** The accepted names in a Host header, beside localhost and addresses. */
   readonly hostNames: readonly string[];
+  onChange(change: Change): void;
 }
 
 /** Finds the site for a request, or responds with a login page or an error. */
@@ -82,12 +92,27 @@ export class RemoteServer {
     const entered = await entrance.enter(request, info);
     if (entered instanceof Response) return entered;
     const { isReadOnly } = this.#options;
-    if (isReadOnly && mayChange(request.method, path)) {
-      throw new Problem(403, "this dashboard runs with --read-only");
-    }
+    const sender = this.#senderOf({ cluster: name, user: entered.user, method: request.method, path });
+    if (alwaysChanges(request.method, path)) sender.demandChange();
     const clusters = names.map((name) => ({ name, href: `${prefix === "" ? "clusters" : ".."}/${name}/` }));
     const session = { isReadOnly, cluster: name, clusters, user: entered.user };
-    return await entered.site.answer(request, { remote: info.remote, sender: anybody }, session);
+    return await entered.site.answer(request, { remote: info.remote, sender }, session);
+  }
+
+  /** The cluster checks all permissions, so the sender only enforces --read-only and reports changes. */
+  #senderOf(change: Change): Required<Sender> {
+    const { isReadOnly, onChange } = this.#options;
+    let isNoted = false;
+    return {
+      ...anybody,
+      demandChange() {
+        if (isReadOnly) throw new Problem(403, "this dashboard runs with --read-only");
+      },
+      noteChange() {
+        if (!isNoted) onChange(change);
+        isNoted = true;
+      },
+    };
   }
 
   #withLogin(name: string, accessFor: AccessFor, siteOptions: SiteOptions): Entrance {
@@ -124,7 +149,8 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
   };
 }
 
-/** A query of a store is a GET, but writes a record. */
-function mayChange(method: string, path: string): boolean {
-  return method !== "GET" || matchRoute(method, path)?.entry?.operationId === "queryStore";
+/** A query of a store is a GET, but writes a record. A route with a dry run is checked when its body has been read. */
+function alwaysChanges(method: string, path: string): boolean {
+  const route = matchRoute(method, path)?.entry;
+  return method === "GET" ? route?.operationId === "queryStore" : route?.isDryRun === undefined;
 }

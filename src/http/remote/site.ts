@@ -78,17 +78,19 @@ export class Site {
     });
     registerRest(app, context);
     registerDashboard(app, context, { demo: false });
-    app.all("*", async ({ req: { raw } }) => {
+    app.all("*", async ({ req: { raw }, env }) => {
       if (!isRegistryPath(pathOf(raw.url))) return notFound(raw);
       const hasBody = raw.method === "POST" || raw.method === "PUT";
       // Requires JSON, because a page of another origin cannot send JSON without a preflight request (CORS).
       if (hasBody && !contentTypeOf(raw).endsWith("json")) {
         throw new Problem(415, "unsupported content type; expected JSON");
       }
-      return await this.#forward(
+      const response = await this.#forward(
         raw,
         hasBody ? parseJson(await bodies.read(raw, config.get("http.max.body.bytes"))) : undefined,
       );
+      if (response.ok && isRegistryChange(raw)) env.sender?.noteChange();
+      return response;
     });
     app.onError(leaveToGate);
   }
@@ -118,4 +120,10 @@ export class Site {
       );
     }
   }
+}
+
+/** A compatibility check and the look-up of a schema in a subject use POST, but change nothing. */
+function isRegistryChange({ method, url }: Pick<Request, "method" | "url">): boolean {
+  return method !== "GET" &&
+    !(method === "POST" && /^\/(compatibility\/.*|subjects\/[^/]+)$/.test(pathOf(url)));
 }

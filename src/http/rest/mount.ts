@@ -26,6 +26,7 @@ export function mount(operation: AnyOperation): Route {
     ...hasBody
       ? { body: struct(others, { aliases }), isBodyOptional: Object.keys(others).length === 0 }
       : { query: others },
+    ...hasBody && operation.isDryRun && { isDryRun: operation.isDryRun },
     success: successOf(operation),
     problems: method === "GET" ? [404, 422] : [404, 409, 422],
     async handle({ params, query, body, sender }, rest) {

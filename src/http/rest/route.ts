@@ -47,6 +47,8 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   /** An empty body counts as an object without fields. */
   readonly isBodyOptional?: boolean;
   readonly rawBody?: RawBody;
+  /** Whether this body only asks for a preview; omitted when the route has no dry run. */
+  isDryRun?(body: NoInfer<B>): boolean;
   readonly success: {
     readonly status: 200 | 201 | 202 | 204;
     readonly description: string;

@@ -57,6 +57,7 @@ export class RouteServer {
       query: readTexts(route.query ?? {}, queryOf(request.url), "query"),
       body: await this.#readBody(request),
     };
+    if (route.isDryRun?.(input.body) !== true && route.method !== "GET") sender.demandChange?.();
     const { http } = this.#rest;
     const what = `${route.method} ${route.path}`;
     const reply = await inOneTurn(http, what, () => route.handle(input, this.#rest));

@@ -614,6 +614,49 @@ export interface Operations<Options> {
     readonly limits: { readonly [name: string]: number | null };
   }, options?: Options): Promise<void>;
 
+  /** Lists the open connections of the brokers. Only Sluice's brokers list their connections, because Kafka's protocol has no API for it. */
+  listConnections(input?: {
+    /** The id of a broker. */
+    readonly broker?: number;
+    /** Only connections whose user, client id, host or software contains this text, in any case. */
+    readonly match?: string;
+    /** The most connections to return. */
+    readonly limit?: number;
+  }, options?: Options): Promise<{
+    /** The connection with the most bytes comes first. */
+    readonly connections: ReadonlyArray<{
+      /** The id of a broker. */
+      readonly broker: number;
+      readonly listener: string;
+      /** The address of the client. */
+      readonly host: string;
+      readonly port: number;
+      /** Null until the client has logged in. */
+      readonly user: string | null;
+      readonly clientId: string | null;
+      /** The name and version of the client's library, if it has sent them. */
+      readonly software: string | null;
+      /** The API of the last request, such as `Fetch`. */
+      readonly lastApi: string | null;
+      readonly openMs: number;
+      /** The time without traffic; 0 while a request is in progress. */
+      readonly idleMs: number;
+      readonly requests: number;
+      /** The bytes of all requests. */
+      readonly receivedBytes: number;
+      /** The bytes of all responses. */
+      readonly sentBytes: number;
+    }>;
+    /** The number of matching connections, also beyond `limit`. */
+    readonly total: number;
+    /** The brokers that did not list their connections. */
+    readonly unlisted: ReadonlyArray<{
+      /** The id of a broker. */
+      readonly broker: number;
+      readonly reason: string;
+    }>;
+  }>;
+
   /** Aborts all hanging transactions. */
   abortHangingTransactions(input?: Record<string, never>, options?: Options): Promise<{
     readonly transactions: ReadonlyArray<{

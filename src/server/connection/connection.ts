@@ -13,6 +13,7 @@ import type { Address, Connection } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import type { Api } from "../../protocol/schema.ts";
 import { ANONYMOUS, type Principal } from "../../security/principal.ts";
+import { ConnectionActivity } from "./connection_activity.ts";
 import { type FailureTools, reportFailure, reportFault } from "./connection_failure.ts";
 import type { ConnectionTimes } from "./connection_times.ts";
 import { dispatch } from "../dispatcher.ts";
@@ -80,6 +81,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly sendsFiles: boolean;
   principal: Principal;
   readonly gate: LoginGate | null;
+  readonly activity: ConnectionActivity;
   closed = false;
   /** Whether the connection closes once the requests already received have their responses. */
   isDraining = false;
@@ -126,6 +128,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#shared = shared;
     const { login } = shared;
     const nowMs = shared.clock.monotonicMs();
+    this.activity = new ConnectionActivity(nowMs);
     const times = this.#times = { nowMs, receivedMs: nowMs, lastActiveMs: nowMs };
     const received = new ReceiveBuffer(shared.buffers, login?.maxTokenBytes ?? shared.maxRequestBytes);
     this.#received = received;
@@ -235,6 +238,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     const stats = this.#shared.stats.of(handler.api);
     stats.requests++;
     stats.requestBytes += requestBytes;
+    const { activity } = this;
+    activity.requests++;
+    activity.receivedBytes += requestBytes;
+    activity.lastApi = handler.api.name;
     if (result === NO_RESPONSE) return;
     const isAwaited = result instanceof Promise;
     const pending: PendingResponse = {
@@ -384,6 +391,11 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#reader.close();
     for (const task of this.#closeTasks) task();
     this.#closeTasks.clear();
+  }
+
+  /** False while a listener with logins waits for the client's first login. */
+  get isLoggedIn(): boolean {
+    return this.gate === null || this.principal !== ANONYMOUS;
   }
 
   /** Whether no request is in progress. */

@@ -143,6 +143,7 @@ export class ResponseQueue {
         pending.stats.onResponse(pending.body);
         pending.body = undefined;
         pending.stats.responseBytes += writer.length - start;
+        this.#connection.activity.sentBytes += writer.length - start;
       }
     } catch (error) {
       releaseHeld(writer);
@@ -163,6 +164,7 @@ export class ResponseQueue {
       pending.stats.onResponse(pending.body);
       pending.body = undefined;
       pending.stats.responseBytes += writer.length;
+      this.#connection.activity.sentBytes += writer.length;
     } catch (error) {
       releaseHeld(writer);
       return this.#connection.fail(error);

@@ -66,6 +66,10 @@ export function handlerTable(
   const describe = handler(apiVersions, (request, context): ApiVersionsResponse => {
     const errorCode = versionsErrorCode(request, context.apiVersion, servedBy);
     if (errorCode !== ErrorCode.NONE) return { errorCode, apiKeys: [] };
+    const { activity } = context.connection;
+    if (activity !== undefined && context.apiVersion >= 3) {
+      activity.software = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`;
+    }
     const { supported, finalized, finalizedEpoch } = features();
     // Below v4 a feature with minimum 0 would break old Java clients (KAFKA-17492).
     const shown = supported.filter((one) => context.apiVersion >= 4 || one.minVersion > 0);

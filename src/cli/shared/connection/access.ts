@@ -100,7 +100,7 @@ function protocolOf(config: ClientConfig): string {
   if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
   const stores = ["ssl.truststore.location", "ssl.truststore.certificates", "ssl.keystore.location"] as const;
   const hasTls = config.isMskIam || stores.some((name) => config.has(name));
-  const logins = ["sasl.jaas.config", "sasl.oauthbearer.token.command"] as const;
+  const logins = ["sasl.jaas.config", "sasl.oauthbearer.token.command", "sasl.password.command"] as const;
   if (!config.isMskIam && !logins.some((name) => config.has(name))) return hasTls ? "SSL" : "PLAINTEXT";
   return hasTls ? "SASL_SSL" : "SASL_PLAINTEXT";
 }

@@ -13,7 +13,7 @@ import { bearerLogin } from "../../../security/sasl/oauth/oauth_login.ts";
 import { OfferedLogin } from "../../../security/sasl/offered_login.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { CliContext } from "../../context.ts";
-import { type PasswordPlace, readPassword } from "./password.ts";
+import { passwordFromCommand, type PasswordPlace, readPassword } from "./password.ts";
 
 /** The JAAS line of a user. {@link loginOf} asks for a missing password. */
 export function jaasOfUser(user: string, password?: string): string {
@@ -50,8 +50,8 @@ export async function loginOf(
         "sasl.oauthbearer.token.command requires the mechanism OAUTHBEARER, and cannot be used with --user",
       );
     }
-    const { outputOf } = await import("../../../platform/adapters/shell_output.ts");
-    return bearerLogin(() => outputOf(command), platform);
+    const { shellOutput } = await import("../../../platform/adapters/command_output.ts");
+    return bearerLogin(() => shellOutput(command), platform);
   }
   const jaas = await jaasWithPassword(config, options, context);
   const who = passwordOf(jaas);
@@ -75,7 +75,10 @@ export async function loginOf(
   );
 }
 
-/** Caches passwords by user, because a command may log in to brokers and to a schema registry. */
+/**
+ * Caches passwords, because a command may log in to brokers and to a schema registry. The key includes the password
+ * command, because two contexts may have the same user with different passwords.
+ */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 
 /** The JAAS line; a command prompts for a missing password only once. */
@@ -90,7 +93,12 @@ export async function jaasWithPassword(
   const user = jaas.options.get("username");
   if (user === undefined || jaas.options.has("password")) return jaas;
   const known = knownPasswords.get(context.process) ?? new Map<string, string>();
-  const password = known.get(user) ?? await readPassword(placeOfPassword(user, options), context);
-  knownPasswords.set(context.process, known.set(user, password));
+  const command = options.passwordFile === undefined ? config.get("sasl.password.command") : null;
+  const key = JSON.stringify([user, command]);
+  const password = known.get(key) ??
+    await (command === null
+      ? readPassword(placeOfPassword(user, options), context)
+      : passwordFromCommand(command));
+  knownPasswords.set(context.process, known.set(key, password));
   return { ...jaas, options: new Map([...jaas.options, ["password", password]]) };
 }

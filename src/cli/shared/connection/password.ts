@@ -1,5 +1,5 @@
 /**
- * Reads a password from a file, an environment variable or the terminal. There is no flag for the password itself,
+ * Reads a password from a file, an environment variable, a program or the terminal. There is no flag for the password itself,
  * because all users of the machine can see the command line.
  */
 
@@ -34,11 +34,35 @@ export async function readPassword(place: PasswordPlace, context: CliContext): P
   return password;
 }
 
+/** The first line that the program of `sasl.password.command` prints. Throws {@link CommandError} when it fails. */
+export async function passwordFromCommand(command: string): Promise<string> {
+  const [program, ...args] = commandWords(command);
+  const { programOutput } = await import("../../../platform/adapters/command_output.ts");
+  const output = await programOutput(program!, args).catch((error) => {
+    throw new CommandError(`sasl.password.command: ${messageOf(error)}`);
+  });
+  const password = firstLine(output);
+  if (password === "") throw new CommandError("sasl.password.command: the command printed no password");
+  return password;
+}
+
+/** Splits at white space outside of quotes. Backslashes stay, because they are part of paths on Windows. */
+export function commandWords(command: string): string[] {
+  const word = /(?:[^\s"']|"[^"]*"|'[^']*')+/g;
+  const words = command.match(word) ?? [];
+  if (words.length === 0 || command.replace(word, "").trim() !== "") {
+    throw new UsageError("sasl.password.command: expected a program with its arguments, and quotes in pairs");
+  }
+  return words.map((one) => one.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+}
+
+const firstLine = (text: string) => text.split(/\r\n?|\n/, 1)[0]!;
+
 async function fromFile(file: string, { platform, process }: CliContext): Promise<string> {
   const name = file === "-" ? "standard input" : file;
   try {
     const bytes = file === "-" ? await readLine(process.stdin) : platform.disk.readFile(file);
-    return savedText(name, bytes).split(/\r\n?|\n/, 1)[0]!;
+    return firstLine(savedText(name, bytes));
   } catch (error) {
     throw new UsageError(`the password cannot be read from ${name}: ${messageOf(error)}`);
   }

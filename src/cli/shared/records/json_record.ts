@@ -37,7 +37,17 @@ export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
 /** Fields of a printed record that are not part of its data. Some are used only with a schema. */
 const ignored: ReadonlySet<string> = new Set(
-  ["topic", "offset", "decodedKey", "decodedValue", "keySchema", "valueSchema", "keyProblem", "valueProblem"],
+  [
+    "topic",
+    "offset",
+    "decodedKey",
+    "decodedValue",
+    "keySchema",
+    "valueSchema",
+    "keyProblem",
+    "valueProblem",
+    "transaction",
+  ],
 );
 const known: ReadonlySet<string> = new Set([
   ...["key", "keyBase64", "value", "valueBase64", "headers", "partition", "timestamp"],

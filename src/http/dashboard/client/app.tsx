@@ -5,6 +5,7 @@ import { render } from "preact";
 import { Frame } from "./frame.tsx";
 import { Access } from "./manage/access.tsx";
 import { Broker } from "./manage/broker.tsx";
+import { Connections } from "./manage/connections.tsx";
 import { ProgramList, ProgramPage } from "./manage/programs.tsx";
 import { Schemas, Subject } from "./manage/schemas.tsx";
 import { Empty, PageHead, Panel } from "./parts/basics.tsx";
@@ -43,6 +44,7 @@ function Screen() {
     case "":
       return <Overview />;
     case "brokers":
+      if (name === "connections") return <Connections />;
       return name === undefined ? <Brokers /> : <Broker id={name} />;
     case "schemas":
       return name === undefined ? <Schemas /> : <Subject subject={name} />;

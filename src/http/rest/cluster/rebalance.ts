@@ -87,6 +87,7 @@ export const rebalanceRoute = route({
   description: "Without `moves`, runs the current plan. `/cluster/status` shows the progress.",
   body: rebalanceWish,
   isBodyOptional: true,
+  isDryRun: ({ dryRun }) => dryRun === true,
   success: {
     status: 202,
     description: "The moves have begun, except those with a problem.",

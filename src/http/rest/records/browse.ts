@@ -1,6 +1,6 @@
 /** `GET /topics/{topic}/records`: runs one step of a search, and returns the continuation for the next step. */
 
-import { positionOr, topicName } from "../../../admin/fields.ts";
+import { positionOr, timeParameter, topicName } from "../../../admin/fields.ts";
 import { type ScanRange, SEARCH_ORDERS, searchRanges, SearchStep } from "../../../admin/records/search.ts";
 import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
 import {
@@ -8,7 +8,6 @@ import {
   type Infer,
   integer,
   list,
-  long,
   oneOf,
   optional,
   string,
@@ -36,12 +35,8 @@ const query = {
     }),
     "partition",
   ),
-  since: optional(
-    long({ description: "Only records from this time on, in Unix milliseconds.", minimum: 0 }),
-  ),
-  until: optional(
-    long({ description: "Only records before this time, in Unix milliseconds.", minimum: 0 }),
-  ),
+  since: optional(timeParameter("Only records from this time on.")),
+  until: optional(timeParameter("Only records before this time.")),
   limit: withDefault(
     integer({ description: "The most matches to return.", minimum: 1, maximum: 10_000 }),
     100,
@@ -106,7 +101,8 @@ export const browseRoute = route({
       },
       forEach: (fetched, visit) =>
         view.forEach(fetched, visit, { loop: rest.http, what: "GET /topics/{topic}/records" }),
-      onMatch: (record, partition) => records.push(view.jsonOf(record, { topic, partition })),
+      onMatch: (record, partition, transaction) =>
+        records.push({ ...view.jsonOf(record, { topic, partition }), ...transaction && { transaction } }),
       isFull: () => view.isFull,
     });
     const left = await step.run(ranges);

@@ -3,6 +3,7 @@
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
+import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
 import { recordFields } from "../../../admin/records/record_fields.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
@@ -68,6 +69,7 @@ export const newRecord = named(
     offset: optional(integer({ description: READ_ONLY })),
     keyProblem: optional(string({ description: READ_ONLY })),
     valueProblem: optional(string({ description: READ_ONLY })),
+    transaction: optional(string({ description: READ_ONLY })),
     decodedKey: optional(anyJson({ description: `${READ_ONLY} The original bytes of the key are stored.` })),
     decodedValue: optional(
       anyJson({ description: `${READ_ONLY} The original bytes of the value are stored.` }),
@@ -149,6 +151,11 @@ export const storedRecord = named(
     valueSchema: optional(usedSchema),
     keyProblem: problem("key"),
     valueProblem: problem("value"),
+    transaction: optional(oneOf(TRANSACTION_STATES, {
+      description:
+        "In a search, marks a record of a transaction that readers of committed records do not see. " +
+        "`pending` means that the transaction is open, or follows an open one.",
+    })),
   }),
 );
 

@@ -23,7 +23,7 @@ Deno.test("CSV: text that begins like a formula gets an apostrophe, and a number
     'a";=1\n': '"a"";=1\n"',
   };
   for (const [value, cell] of Object.entries(cells)) {
-    assert.equal(exportFormats["csv"]!.line(record(value), []), `0,7,-1,,${cell},\r\n`);
+    assert.equal(exportFormats["csv"]!.line(record(value), []), `0,7,-1,,${cell},,"null","text",\r\n`);
   }
 });
 
@@ -34,4 +34,27 @@ Deno.test("CSV: columns have the fields with all their digits, and nothing for m
     columns,
   );
   assert(line.startsWith(`0,7,-1,,12345678901234567891,"'=x",,,,"{""id""`), line);
+});
+
+Deno.test("CSV: null, empty text, bytes, decoded JSON and aborted records differ", () => {
+  const { value: _, ...bare } = record("");
+  const lines = [
+    { value: null },
+    { value: "" },
+    { valueBase64: "/w==" },
+    { value: "/w==" },
+    { valueBase64: "AA==", decodedValue: null },
+    { value: "null", transaction: "aborted" as const },
+  ].map((fields) =>
+    exportFormats["csv"]!.line({ ...bare, ...fields }, []).slice("0,7,-1,,".length).trimEnd()
+  );
+  assert.deepEqual(lines, [
+    `,,"null","null",`,
+    `,,"null","text",`,
+    `"/w==",,"null","base64",`,
+    `"/w==",,"null","text",`,
+    `"null",,"null","decoded",`,
+    `"null",,"null","text","aborted"`,
+  ]);
+  assert.match(exportFormats["csv"]!.head([]), /"value","headers","keyFormat","valueFormat","transaction"/);
 });

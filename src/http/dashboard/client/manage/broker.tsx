@@ -11,6 +11,7 @@ import { Note, PageHead } from "../parts/basics.tsx";
 import { DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Check } from "../parts/fields.tsx";
 import { ColumnTable } from "../parts/table.tsx";
+import { session } from "../state/live.ts";
 import { ConfigTable } from "./configs.tsx";
 
 const MAX_ROWS = 200;
@@ -31,6 +32,7 @@ function MovesDialog(
   const planned = useSignal<Moves & { readonly options: string } | null>(null);
   const hasStarted = useSignal(false);
   const moves = planned.value?.options === options ? planned.value.moves : null;
+  const isReadOnly = session.value.remote?.isReadOnly === true;
   const submit = async () => {
     if (moves === null) planned.value = { ...await plan(), options };
     else {
@@ -44,7 +46,7 @@ function MovesDialog(
       title={title}
       action={moves === null ? "Preview" : "Start"}
       wide
-      ready={!hasStarted.value && moves?.length !== 0}
+      ready={!hasStarted.value && moves?.length !== 0 && !(isReadOnly && moves !== null)}
       closing={hasStarted.value ? "Close" : "Cancel"}
       onSubmit={submit}
       onClose={onClose}
@@ -89,7 +91,7 @@ export function BalanceButton() {
     }
   };
   return (
-    <DialogButton label="Balance">
+    <DialogButton label="Balance" hasPreview>
       {(close) => (
         <MovesDialog
           title="Balance the brokers"
@@ -129,7 +131,9 @@ export function Broker({ id }: { id: string }) {
   return (
     <>
       <PageHead title={`Broker ${id}`} crumb={{ label: "Brokers", href: "#/brokers" }}>
-        <DialogButton label="Drain">{(close) => <DrainDialog id={id} onClose={close} />}</DialogButton>
+        <DialogButton label="Drain" hasPreview>
+          {(close) => <DrainDialog id={id} onClose={close} />}
+        </DialogButton>
       </PageHead>
       <ConfigTable
         owner={{ address: path("brokers", id, "configs"), source: "broker", words: "this broker" }}

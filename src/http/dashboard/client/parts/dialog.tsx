@@ -72,11 +72,13 @@ export function FormDialog(
 
 /** A button that opens a dialog for a change; read-only pages hide it. */
 export function DialogButton(
-  { label, name, look = "", children }: {
+  { label, name, look = "", hasPreview = false, children }: {
     label: string;
     /** The name for screen readers, where the label alone is ambiguous. */
     name?: string;
     look?: string;
+    /** Whether the dialog begins with a preview, which read-only pages offer too. */
+    hasPreview?: boolean;
     children: (close: () => void) => ComponentChildren;
   },
 ) {
@@ -85,7 +87,7 @@ export function DialogButton(
     <>
       <button
         type="button"
-        class={`button changes ${look}`}
+        class={`button ${hasPreview ? "" : "changes"} ${look}`}
         aria-label={name}
         onClick={() => isOpen.value = true}
       >

@@ -2,7 +2,7 @@
 
 import { printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
-import { fieldOf, storedRecord, textOf } from "./stored_record.ts";
+import { decodedOf, fieldOf, type StoredRecord, storedRecord } from "./stored_record.ts";
 
 /**
  * Formats a CSV cell (RFC 4180). Text that begins like a formula gets a leading apostrophe, because a spreadsheet would
@@ -16,7 +16,20 @@ function cellOf(text: string): string {
     : `"${isFormula ? "'" : ""}${text.replaceAll('"', '""')}"`;
 }
 
+const LAST_COLUMNS = ["headers", "keyFormat", "valueFormat", "transaction"];
+
 const rowOf = (cells: readonly string[]) => `${cells.map(cellOf).join(",")}\r\n`;
+
+/** The cell of a key or value, and the format that tells null from empty text, and bytes from their base64. */
+function cellsOf(
+  record: StoredRecord,
+  part: "key" | "value",
+): { readonly text: string; readonly format: string } {
+  const [decoded, base64, text = null] = [decodedOf(record, part), record[`${part}Base64`], record[part]];
+  if (decoded !== undefined) return { text: decoded, format: "decoded" };
+  if (base64 !== undefined) return { text: base64, format: "base64" };
+  return text === null ? { text: "", format: "null" } : { text, format: "text" };
+}
 
 export interface ExportFormat {
   readonly mediaType: string;
@@ -31,15 +44,19 @@ export const exportFormats: Readonly<Record<string, ExportFormat>> = {
     mediaType: "text/csv",
     // The byte order mark tells spreadsheets that it is UTF-8.
     head: (columns) =>
-      `\uFEFF${rowOf(["partition", "offset", "timestamp", "key", ...columns, "value", "headers"])}`,
+      `\uFEFF${rowOf(["partition", "offset", "timestamp", "key", ...columns, "value", ...LAST_COLUMNS])}`,
     line(json, columns) {
       const record = storedRecord(json);
+      const [key, value] = [cellsOf(record, "key"), cellsOf(record, "value")];
       return rowOf([
         ...[record.partition, record.offset, record.timestamp].map(String),
-        textOf(record, "key") ?? "",
+        key.text,
         ...columns.map((path) => fieldOf(record, path)),
-        textOf(record, "value") ?? "",
+        value.text,
         record.headers.length === 0 ? "" : printExact(record.headers),
+        key.format,
+        value.format,
+        record.transaction ?? "",
       ]);
     },
   },

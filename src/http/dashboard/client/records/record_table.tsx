@@ -6,12 +6,18 @@ import { useMemo } from "preact/hooks";
 import { visible, visibleLines } from "../../../../core/text/visible.ts";
 import { count, timestamp } from "../format.ts";
 import { hrefOf, route } from "../state/route.ts";
+import { Chip, Note } from "../parts/basics.tsx";
 import { headsOf, Table } from "../parts/table.tsx";
 import { columnsIn, fieldOf, type StoredRecord, textOf } from "./stored_record.ts";
 import { SendAgainDialog } from "./send_again.tsx";
 import { RecordPart } from "./record_part.tsx";
 
 const PREVIEW = 160;
+
+const transactionNotes = {
+  aborted: "Its transaction was aborted. Consumers of committed records skip it.",
+  pending: "Its transaction is open, or follows an open one. Consumers of committed records wait before it.",
+};
 
 function preview(text: string | null): string {
   return visibleLines((text ?? "null").slice(0, PREVIEW).replaceAll("\r\n", "\n"));
@@ -58,7 +64,15 @@ function RecordRows({ record, paths }: { record: StoredRecord; paths: readonly s
         {paths.map((path) => (
           <td key={path} class="mono clip" data-field={path}>{preview(fieldOf(record, path))}</td>
         ))}
-        <td class="mono clip value">{preview(textOf(record, "value"))}</td>
+        <td class="mono clip value">
+          {record.transaction && (
+            <>
+              <Chip tone="warn">{record.transaction}</Chip>
+              {" "}
+            </>
+          )}
+          {preview(textOf(record, "value"))}
+        </td>
       </tr>
       {open.value && (
         <tr class="detail">
@@ -68,6 +82,7 @@ function RecordRows({ record, paths }: { record: StoredRecord; paths: readonly s
                 Partition {partition}, offset {count(offset)}, {timestamp(record.timestamp)} ·{" "}
                 <a href={linkTo(record)}>link to this record</a>
               </p>
+              {record.transaction && <Note tone="warn">{transactionNotes[record.transaction]}</Note>}
               <div class="changes">
                 <button type="button" class="button compact" onClick={() => isSending.value = true}>
                   Send again

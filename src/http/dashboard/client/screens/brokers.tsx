@@ -94,6 +94,7 @@ export function Brokers() {
         title="Brokers"
         lead="The brokers with their leaders and replicas. Controllers vote on the metadata; one of them is active."
       >
+        <a class="button" href={hrefOf(["brokers", "connections"])}>Connections</a>
         {brokers.length > 1 && <BalanceButton />}
       </PageHead>
       <div class="stack">

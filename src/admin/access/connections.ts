@@ -1,0 +1,111 @@
+/** The operation that lists the open connections of the brokers. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { mustSucceed, NotServedError } from "../../client/errors.ts";
+import { NetworkError } from "../../platform/network/network.ts";
+import { listConnections as listConnectionsApi } from "../../protocol/own/list_connections.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { brokerId } from "../fields.ts";
+import { operation, OperationError } from "../operation.ts";
+import {
+  type Infer,
+  integer,
+  list,
+  named,
+  nullable,
+  optional,
+  string,
+  struct,
+  withDefault,
+} from "../schema.ts";
+
+const openConnection = named(
+  "Connection",
+  struct({
+    broker: brokerId,
+    listener: string(),
+    host: string({ description: "The address of the client." }),
+    port: integer(),
+    user: nullable(string({ description: "Null until the client has logged in." })),
+    clientId: nullable(string()),
+    software: nullable(
+      string({ description: "The name and version of the client's library, if it has sent them." }),
+    ),
+    lastApi: nullable(string({ description: "The API of the last request, such as `Fetch`." })),
+    openMs: integer(),
+    idleMs: integer({ description: "The time without traffic; 0 while a request is in progress." }),
+    requests: integer(),
+    receivedBytes: integer({ description: "The bytes of all requests." }),
+    sentBytes: integer({ description: "The bytes of all responses." }),
+  }),
+);
+type OpenConnection = Infer<typeof openConnection>;
+
+export const listConnections = operation({
+  name: "listConnections",
+  route: "GET /cluster/connections",
+  tag: "Cluster",
+  summary: "Lists the open connections of the brokers",
+  description: "Only Sluice's brokers list their connections, because Kafka's protocol has no API for it.",
+  needs: [ClusterRight.DESCRIBE],
+  input: {
+    broker: optional(brokerId),
+    match: optional(string({
+      description:
+        "Only connections whose user, client id, host or software contains this text, in any case.",
+      maxLength: 255,
+    })),
+    limit: withDefault(
+      integer({ description: "The most connections to return.", minimum: 1, maximum: 100_000 }),
+      1_000,
+    ),
+  },
+  output: struct({
+    connections: list(openConnection, { description: "The connection with the most bytes comes first." }),
+    total: integer({ description: "The number of matching connections, also beyond `limit`." }),
+    unlisted: list(struct({ broker: brokerId, reason: string() }), {
+      description: "The brokers that did not list their connections.",
+    }),
+  }),
+  async run(cluster, { broker, match = "", limit }) {
+    await cluster.refresh([]);
+    const running = [...cluster.brokers.keys()].sort((a, b) => a - b);
+    if (broker !== undefined && !running.includes(broker)) {
+      throw new OperationError(
+        "missing",
+        `broker ${broker} is not running; expected one of ${running.join(", ")}`,
+      );
+    }
+    const results = await Promise.all(
+      (broker === undefined ? running : [broker]).map((id) => connectionsOf(cluster, id)),
+    );
+    const text = match.toLowerCase();
+    const matching = results.flatMap((one) => "reason" in one ? [] : one)
+      .filter(({ user, clientId, host, software }) =>
+        [user, clientId, host, software].some((name) => name?.toLowerCase().includes(text))
+      )
+      .sort((a, b) => b.receivedBytes + b.sentBytes - a.receivedBytes - a.sentBytes);
+    return {
+      connections: matching.slice(0, limit),
+      total: matching.length,
+      unlisted: results.filter((one) => "reason" in one),
+    };
+  },
+});
+
+async function connectionsOf(
+  cluster: Cluster,
+  broker: number,
+): Promise<OpenConnection[] | { readonly broker: number; readonly reason: string }> {
+  try {
+    const response = await cluster.send(broker, listConnectionsApi, {});
+    mustSucceed("list connections", response);
+    return response.connections.map((one) => ({ broker, ...one }));
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error;
+    const reason = error instanceof NotServedError
+      ? "it is not a Sluice broker of this version, and Kafka's protocol has no API that lists connections"
+      : error.message;
+    return { broker, reason };
+  }
+}

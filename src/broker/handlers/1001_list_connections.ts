@@ -1,0 +1,34 @@
+/** ListConnections (1001, Sluice's own): the open connections of this broker's listeners. */
+
+import { mapSteps } from "../../core/work/steps.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { listConnections } from "../../protocol/own/list_connections.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+
+/** Clients choose their names, so longer names are cut to keep the response small. */
+const MAX_NAME_LENGTH = 255;
+
+const shortened = (name: string | null) => name?.slice(0, MAX_NAME_LENGTH).toWellFormed() ?? null;
+
+export function listConnectionsHandler(broker: BrokerContext): Handler {
+  return handler(listConnections, function* () {
+    const { clock } = broker.platform;
+    const connections = yield* mapSteps(broker.connections(), (connection) => {
+      const { listener, remote, activity, lastActiveMs, idle } = connection;
+      const nowMs = clock.monotonicMs();
+      return {
+        ...activity,
+        ...{ listener, host: remote.host, port: remote.port },
+        user: connection.isLoggedIn ? shortened(connection.principal.name) : null,
+        clientId: shortened(activity.clientId),
+        software: shortened(activity.software),
+        openMs: Math.round(nowMs - activity.openedMs),
+        // A client that waits for a response is not idle.
+        idleMs: idle ? Math.round(nowMs - lastActiveMs) : 0,
+      };
+    });
+    return { errorCode: ErrorCode.NONE, connections };
+  }, { isOwn: true, needs: broker.access.onCluster(ClusterRight.DESCRIBE) });
+}

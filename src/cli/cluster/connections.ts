@@ -1,0 +1,57 @@
+/** `sluice cluster connections`. */
+
+import { listConnections } from "../../admin/access/connections.ts";
+import { defineCommand } from "../command.ts";
+import { sayLine } from "../context.ts";
+import { CommandError } from "../exit.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { printResult, sizeCell } from "../shared/terminal/output.ts";
+import { integer, message, option, optional, string } from "../shared/values/options.ts";
+
+export const connectionsCommand = defineCommand({
+  options: {
+    broker: optional(option("--broker", integer({ metavar: "N", min: 0 }), {
+      description: message`Only this broker (default: all running brokers).`,
+    })),
+    match: optional(option("--match", string({ metavar: "TEXT" }), {
+      description: message`Only connections whose user, client id, host or software contains this text.`,
+    })),
+    limit: optional(option("--limit", integer({ metavar: "N", min: 1 }), {
+      description: message`The most connections to list (default: 1000).`,
+    })),
+  },
+  sharedOptions: resultFlags,
+  description:
+    message`Lists the open connections of Sluice's brokers with their user, client id and traffic. The connection with the most bytes comes first.`,
+  examples: [
+    ["sluice cluster connections", "All connected clients"],
+    ["sluice cluster connections --match librdkafka", "Those that use one library"],
+  ],
+  async run(options, context) {
+    const { broker, match, limit } = options;
+    const { connections, total, unlisted } = await withCluster(
+      options,
+      context,
+      (cluster) => listConnections.run(cluster, { broker, match, limit }),
+    );
+    await printResult(context, connections, {
+      BROKER: (one) => one.broker,
+      CLIENT: formatAddress,
+      USER: (one) => one.user ?? "-",
+      "CLIENT ID": (one) => one.clientId ?? "-",
+      SOFTWARE: (one) => one.software ?? "-",
+      "LAST REQUEST": (one) => one.lastApi ?? "-",
+      "IDLE S": (one) => Math.floor(one.idleMs / 1_000),
+      RECEIVED: (one) => sizeCell(one.receivedBytes, context),
+      SENT: (one) => sizeCell(one.sentBytes, context),
+    });
+    if (total > connections.length) {
+      await sayLine(context, `${connections.length} of ${total} connections are listed; --limit lists more`);
+    }
+    const [first] = unlisted;
+    if (first === undefined) return;
+    const brokers = unlisted.map((one) => one.broker).join(", ");
+    throw new CommandError(`missing the connections of broker ${brokers}: ${first.reason}`);
+  },
+});

@@ -1,0 +1,78 @@
+/** @jsxImportSource preact */
+/** The open connections of all brokers. */
+
+import type { listConnections } from "../../../../admin/access/connections.ts";
+import type { OutputOf } from "../../../../admin/operation.ts";
+import { bytes, count, duration, plural, UNKNOWN } from "../format.ts";
+import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
+import { TextField } from "../parts/fields.tsx";
+import { ColumnTable } from "../parts/table.tsx";
+import { useAnswer } from "../state/answer.ts";
+import { useAddress } from "../state/route.ts";
+
+const REFRESH_MS = 5_000;
+const MAX_ROWS = 200;
+
+type Listing = OutputOf<typeof listConnections>;
+
+function ConnectionTable({ connections, total }: Listing) {
+  return (
+    <Panel
+      title={plural(total, "connection")}
+      aside={total > connections.length && `the ${count(connections.length)} with the most bytes`}
+      flush
+    >
+      {total === 0 ? <Empty title="No connection to show" /> : (
+        <ColumnTable
+          label="Connections"
+          rows={connections}
+          keyOf={({ broker, listener, host, port }) => [broker, listener, host, port].join()}
+          columns={[
+            { head: "Client id", cell: ({ clientId }) => clientId ?? UNKNOWN },
+            { head: "User", cell: ({ user }) => user ?? "not logged in" },
+            { head: "Host", cell: ({ host }) => host },
+            { head: "Software", cell: ({ software }) => software ?? UNKNOWN },
+            { head: "Broker", class: "number", cell: ({ broker }) => broker },
+            { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
+            { head: "Open", class: "number", cell: ({ openMs }) => duration(openMs) },
+            { head: "Idle", class: "number", cell: ({ idleMs }) => duration(idleMs) },
+            { head: "Received", class: "number", cell: ({ receivedBytes }) => bytes(receivedBytes) },
+            { head: "Sent", class: "number", cell: ({ sentBytes }) => bytes(sentBytes) },
+          ]}
+        />
+      )}
+    </Panel>
+  );
+}
+
+export function Connections() {
+  const match = useAddress("find");
+  const query = new URLSearchParams({ match: match.value, limit: String(MAX_ROWS) });
+  const listing = useAnswer<Listing>(`/cluster/connections?${query}`, { everyMs: REFRESH_MS });
+  return (
+    <>
+      <PageHead
+        title="Connections"
+        crumb={{ label: "Brokers", href: "#/brokers" }}
+        lead="The clients that are connected to the brokers, with the bytes that a broker has received and sent."
+      />
+      <div class="stack">
+        <TextField label="Find" type="search" value={match} placeholder="user, client id, host or software" />
+        <Loaded of={listing}>
+          {(answer) => (
+            <>
+              {[...Map.groupBy(answer.unlisted, ({ reason }) => reason)].map(([reason, all]) => (
+                <Note key={reason}>
+                  The connections of broker {all.map(({ broker }) =>
+                    broker
+                  ).join(", ")} are missing: {reason}.
+                </Note>
+              ))}
+              <ConnectionTable {...answer} />
+            </>
+          )}
+        </Loaded>
+      </div>
+    </>
+  );
+}

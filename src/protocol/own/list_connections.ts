@@ -1,0 +1,38 @@
+/**
+ * ListConnections (1001), which Kafka does not have: the open client connections of one broker. It is not advertised to
+ * other clients.
+ */
+
+import { api, array, int16, int32, int64, message, string } from "../schema.ts";
+
+const listConnectionsRequest = message("ListConnectionsRequest", {
+  versions: "0",
+  flexible: "0+",
+  fields: {},
+});
+
+const listConnectionsResponse = message("ListConnectionsResponse", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    errorCode: int16("0+"),
+    connections: array("0+", {
+      listener: string("0+"),
+      host: string("0+"),
+      port: int32("0+"),
+      /** Null until the client has logged in. */
+      user: string("0+", { nullable: "0+" }),
+      clientId: string("0+", { nullable: "0+" }),
+      /** The name and version that the client gave in ApiVersions (KIP-511). */
+      software: string("0+", { nullable: "0+" }),
+      lastApi: string("0+", { nullable: "0+" }),
+      openMs: int64("0+"),
+      idleMs: int64("0+"),
+      requests: int64("0+"),
+      receivedBytes: int64("0+"),
+      sentBytes: int64("0+"),
+    }),
+  },
+});
+
+export const listConnections = api(1001, "ListConnections", listConnectionsRequest, listConnectionsResponse);
