@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { sharedBroker } from "../harness/broker.ts";
 import { becomes, until } from "../harness/eventually.ts";
-import { createTopic, freshTopic, readAll } from "../harness/requests.ts";
+import { createTopic, freshTopic, readAll, setConfigs } from "../harness/requests.ts";
 import {
   ACCEPT,
   newQueue,
@@ -24,6 +24,28 @@ const dueAt = (time: number | string) => ({
   headers: [["sluice-deliver-at", String(time)]] as const,
 });
 const HOUR_MS = 3_600_000;
+
+test("records that have failed often are still delivered together after the last session has ended", async (client) => {
+  const queue = await newQueue(client);
+  const member = new ShareMember(client, queue);
+  await send(client, queue, 6);
+  await member.take();
+  await member.close([[0, 5, RELEASE, ACCEPT, RELEASE, ACCEPT, RELEASE, ACCEPT]]);
+  for (const count of [2, 3, 4]) {
+    assert.deepEqual(await member.take(), [`0-0#${count}`, `2-2#${count}`, `4-4#${count}`]);
+    await member.close();
+  }
+});
+
+test("order by key applies to released records if it is enabled while the group has no session", async (client) => {
+  const queue = await newQueue(client);
+  const member = new ShareMember(client, queue);
+  await send(client, queue, ["a", "a", "b"].map((key) => ({ key, value: "job" })));
+  assert.deepEqual(await member.take(), ["0-2#1"]);
+  await member.close([[0, 2, RELEASE]]);
+  assert.equal(await setConfigs(client, { group: queue.groupId }, { "share.key.order.enable": true }), null);
+  assert.deepEqual(await member.take(), ["0-0#2", "2-2#2"]);
+});
 
 test("a waiting fetch gets records as they are produced or released", async (client, connect) => {
   const queue = await newQueue(client);

@@ -63,6 +63,8 @@ export class LedShare implements FetchWaiter {
   #error: RequestError | null = null;
   #stateEpoch = 0;
   #storedStartOffset = -1;
+  /** The configs that decided which of the loaded records wait. */
+  #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
   /** Resolves when the write in flight has ended; null without one. */
   #writing: Promise<void> | null = null;
   #isReading = false;
@@ -212,11 +214,15 @@ export class LedShare implements FetchWaiter {
       : await this.#reset(stored);
     this.#isReading = false;
     if (typeof startOffset !== "number") return this.close(startOffset);
-    // Keeps the in-memory state if the stored state is unchanged. Back-offs exist only in memory, and finding the
-    // delayed records again takes time.
+    // Keeps the in-memory state if the stored state is unchanged. Finding the delayed records again takes time, and
+    // only memory has the back-offs and the units. Without units, scattered records that have failed often are
+    // delivered one per fetch.
+    const { config } = this;
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
-      stored.stateBatches.length > 0 && (this.#state?.counts.waiting ?? 0) > 0;
-    if (!isSame) this.#state = new SharePartition({ ...stored, startOffset }, this.config, this.now());
+      stored.stateBatches.length > 0 && this.#loadedWith?.delays === config.delays &&
+      this.#loadedWith.ordersKeys === config.ordersKeys;
+    if (!isSame) this.#state = new SharePartition({ ...stored, startOffset }, config, this.now());
+    this.#loadedWith = config;
     this.#stateEpoch = stored.stateEpoch;
     this.#storedStartOffset = startOffset;
     this.#phase = "serving";
