@@ -13,7 +13,6 @@ import {
 import type { RequestError } from "../../protocol/refusals.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { CurrentLeaders } from "../current_leaders.ts";
 import { COPIED_BYTES } from "../fetch/readers.ts";
 import { type LedShare, NO_ERROR } from "../shares/led_share.ts";
 import {
@@ -21,18 +20,17 @@ import {
   OPEN_EPOCH,
   partitionKey,
   type SessionPartition,
-  type ShareSession,
 } from "../shares/sessions.ts";
 import { Fetched, type FetchLimits, ShareFetch } from "../shares/share_fetch.ts";
 import {
   acknowledge,
   type AcknowledgeResult,
-  byTopic,
   checkMember,
   checkPlace,
   failure,
-  NO_LEADER,
+  type InSession,
   type Place,
+  sessionResponse,
 } from "../shares/share_requests.ts";
 
 const RECORD_LIMIT_MODE = 1;
@@ -41,10 +39,8 @@ const MAX_WAIT_MS = 15 * 60 * 1000;
 /** A session keeps partitions that this broker does not know yet, up to this many. */
 const MAX_UNKNOWN_PARTITIONS = 1_000;
 
-interface Asked {
+interface Asked extends InSession {
   readonly request: ShareFetchRequest;
-  readonly context: RequestContext;
-  readonly session: ShareSession;
 }
 
 interface FetchResult extends Place {
@@ -178,7 +174,7 @@ function limitsOf({ config, quotas }: BrokerContext, { request, context, session
 
 function respond(
   broker: BrokerContext,
-  { context, session }: Asked,
+  asked: Asked,
   results: { readonly acknowledged: readonly AcknowledgeResult[]; readonly fetched: readonly FetchResult[] },
 ): ShareFetchResponse {
   const merged = new Map<string, FetchResult & AcknowledgeResult>();
@@ -189,22 +185,15 @@ function respond(
     const key = partitionKey(one.topicId, one.index);
     merged.set(key, { ...one, fetched: merged.get(key)?.fetched ?? new Fetched() });
   }
-  const leaders = new CurrentLeaders(broker, context);
-  const responses = byTopic([...merged.values()], ({ topicId, index, fetched, error }) => ({
-    partitionIndex: index,
+  const answers = Array.from(merged.values(), ({ topicId, index, fetched, error }) => ({
+    topicId,
+    index,
     errorCode: fetched.error.errorCode,
     errorMessage: fetched.error.errorMessage,
     acknowledgeErrorCode: error.errorCode,
     acknowledgeErrorMessage: error.errorMessage,
-    currentLeader: leaders.of({ topic: "", topicId, index }, fetched.error.errorCode) ?? NO_LEADER,
     records: fetched,
     acquiredRecords: fetched.acquired,
   }));
-  const acquisitionLockTimeoutMs = session.group.config.lockMs;
-  return {
-    errorCode: ErrorCode.NONE,
-    acquisitionLockTimeoutMs,
-    responses,
-    nodeEndpoints: leaders.endpoints(),
-  };
+  return sessionResponse(broker, answers, asked);
 }

@@ -3,13 +3,11 @@
  * v2: renews locks (KIP-1222).
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { CurrentLeaders } from "../current_leaders.ts";
 import { CLOSE_EPOCH } from "../shares/sessions.ts";
-import { acknowledge, byTopic, checkMember, NO_LEADER } from "../shares/share_requests.ts";
+import { acknowledge, checkMember, sessionResponse } from "../shares/share_requests.ts";
 
 const NOTHING = { responses: [], nodeEndpoints: [] };
 
@@ -22,18 +20,7 @@ export function shareAcknowledgeHandler(broker: BrokerContext): Handler {
     if (typeof session === "number") return { errorCode: session, ...NOTHING };
     const results = await acknowledge(broker, request, { session, context });
     if (request.shareSessionEpoch === CLOSE_EPOCH) sessions.close(session);
-    const leaders = new CurrentLeaders(broker, context);
-    const responses = byTopic(results, ({ topicId, index, error }) => ({
-      partitionIndex: index,
-      ...error,
-      currentLeader: leaders.of({ topic: "", topicId, index }, error.errorCode) ?? NO_LEADER,
-    }));
-    const acquisitionLockTimeoutMs = session.group.config.lockMs;
-    return {
-      errorCode: ErrorCode.NONE,
-      acquisitionLockTimeoutMs,
-      responses,
-      nodeEndpoints: leaders.endpoints(),
-    };
+    const answers = results.map(({ topicId, index, error }) => ({ topicId, index, ...error }));
+    return sessionResponse(broker, answers, { session, context });
   });
 }

@@ -13,12 +13,13 @@ import type { RequestError } from "../../protocol/refusals.ts";
 import { GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { CurrentLeaders } from "../current_leaders.ts";
 import { NO_ERROR } from "./led_share.ts";
 import { partitionKey, type ShareSession } from "./sessions.ts";
 
 const MAX_MEMBER_ID_LENGTH = 36;
 /** The value of the current leader field in a response that has no leader error. */
-export const NO_LEADER = { leaderId: 0, leaderEpoch: 0 };
+const NO_LEADER = { leaderId: 0, leaderEpoch: 0 };
 
 export function failure(errorCode: number, errorMessage: string | null = null): RequestError {
   return { errorCode, errorMessage };
@@ -80,6 +81,12 @@ export function checkPlace(
   return topic.partitions[index] === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.NONE;
 }
 
+/** A request whose session is known. */
+export interface InSession {
+  readonly session: ShareSession;
+  readonly context: RequestContext;
+}
+
 export interface AcknowledgeResult extends Place {
   readonly error: RequestError;
 }
@@ -91,7 +98,7 @@ export interface AcknowledgeResult extends Place {
 export async function acknowledge(
   broker: BrokerContext,
   { topics, isRenewAck }: Pick<ShareAcknowledgeRequest, "topics" | "isRenewAck">,
-  { session, context }: { readonly session: ShareSession; readonly context: RequestContext },
+  { session, context }: InSession,
 ): Promise<AcknowledgeResult[]> {
   const named = new Map<string, Place & { readonly batches: readonly AcknowledgementBatch[] }>();
   for (const { topicId, partitions } of topics) {
@@ -123,13 +130,25 @@ function count({ shares: { counters } }: BrokerContext, batches: readonly Acknow
   }
 }
 
-/** The partitions of a response by topic. */
-export function byTopic<T extends Place, Answer>(
-  results: readonly T[],
-  describe: (result: T) => Answer,
-): { topicId: Uuid; partitions: Answer[] }[] {
-  return Array.from(
-    Map.groupBy(results, ({ topicId }) => topicId),
-    ([topicId, ofTopic]) => ({ topicId, partitions: ofTopic.map(describe) }),
-  );
+/** The response to a ShareFetch or a ShareAcknowledge. A partition that is led elsewhere gets its current leader. */
+export function sessionResponse<Result extends Place & RequestError>(
+  broker: BrokerContext,
+  results: readonly Result[],
+  { session, context }: InSession,
+) {
+  const leaders = new CurrentLeaders(broker, context);
+  const responses = Array.from(Map.groupBy(results, ({ topicId }) => topicId), ([topicId, ofTopic]) => ({
+    topicId,
+    partitions: ofTopic.map((result) => ({
+      partitionIndex: result.index,
+      currentLeader: leaders.of({ topic: "", topicId, index: result.index }, result.errorCode) ?? NO_LEADER,
+      ...result,
+    })),
+  }));
+  return {
+    errorCode: ErrorCode.NONE,
+    acquisitionLockTimeoutMs: session.group.config.lockMs,
+    responses,
+    nodeEndpoints: leaders.endpoints(),
+  };
 }
