@@ -15,6 +15,7 @@ import { Producer } from "../../client/producer/producer.ts";
 import { storeRecords } from "../../client/producer/store_records.ts";
 import { textOf } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
@@ -23,7 +24,6 @@ import { type Caller, operation, OperationError } from "../operation.ts";
 import { boolean, integer, optional, string, struct, withDefault } from "../schema.ts";
 import { partitionsOf } from "../topics/partitions.ts";
 
-const TOPIC_CONFIG = "errors.deadletterqueue.topic.name";
 const FETCH = { maxBytes: 131_072, maxWaitMs: 5_000, isolation: "read_uncommitted" } as const;
 /** The broker decides how large a record may be. */
 const PRODUCER = { createsTopics: false, maxRequestBytes: 104_857_600, deliveryTimeoutMs: 30_000 };
@@ -64,8 +64,8 @@ export const redriveGroup = operation({
   waitsFor: "coordinator",
   async run(cluster, { group, from, limit, dryRun }, caller) {
     const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
-    const topic = configs.find(({ name }) => name === TOPIC_CONFIG)?.value ?? "";
-    if (topic === "") throw new OperationError("conflict", `group "${group}" has no ${TOPIC_CONFIG}`);
+    const topic = configs.find(({ name }) => name === DeadLetterConfig.topic)?.value ?? "";
+    if (topic === "") throw new OperationError("conflict", `group "${group}" has no ${DeadLetterConfig.topic}`);
     caller.demand(TopicRight.READ, topic);
     caller.demand(GroupRight.READ, `${group}.redrive`);
     const progress = new GroupAdmin(cluster, `${group}.redrive`);

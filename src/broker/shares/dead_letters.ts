@@ -4,6 +4,7 @@
  * have two dead letters.
  */
 
+import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
 import { messageOf } from "../../core/errors.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
@@ -31,7 +32,6 @@ const MAX_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 16 * 1024;
 /** The number of attempts, and their interval, to read records that come from remote storage. */
 const REMOTE = { attempts: 100, waitMs: 100 };
-const TOPIC_ENABLED = "errors.deadletterqueue.group.enable";
 
 interface Letter {
   readonly offset: number;
@@ -118,20 +118,19 @@ export class DeadLetterWriter {
   async #topic(): Promise<TopicImage> {
     const { config, metadata, autoTopics } = this.#broker;
     const name = this.#share.config.deadLetterTopic;
-    const prefix = config.get("errors.deadletterqueue.topic.name.prefix");
-    if (!name.startsWith(prefix)) {
-      const expected = `errors.deadletterqueue.topic.name.prefix "${prefix}"`;
-      throw new LetterError(`the name of the topic "${name}" does not begin with ${expected}`, false);
-    }
-    const creates = config.get("errors.deadletterqueue.auto.create.topics.enable");
-    if (metadata.topic(name) === undefined && creates) {
-      const configs = { [TOPIC_ENABLED]: "true", "message.timestamp.type": "CreateTime" };
-      await autoTopics.create({ name, partitions: -1, replicationFactor: -1, configs });
-    }
     const topic = metadata.topic(name);
-    if (topic === undefined) throw new LetterError(`the topic "${name}" does not exist`, creates);
-    if (this.#topicConfig(topic, TOPIC_ENABLED)?.trim().toLowerCase() === "true") return topic;
-    throw new LetterError(`the topic "${name}" does not have ${TOPIC_ENABLED}=true`, false);
+    const problem = deadLetterTopicProblem(name, {
+      prefix: config.get(DeadLetterConfig.prefix),
+      createsTopics: config.get(DeadLetterConfig.createsTopics),
+      enabled: topic && (this.#topicConfig(topic, DeadLetterConfig.enabled) ?? "false"),
+    });
+    if (problem !== null) throw new LetterError(problem, false);
+    if (topic !== undefined) return topic;
+    const configs = { [DeadLetterConfig.enabled]: "true", "message.timestamp.type": "CreateTime" };
+    await autoTopics.create({ name, partitions: -1, replicationFactor: -1, configs });
+    if (metadata.topic(name) === undefined) throw new LetterError(`topic "${name}" does not exist yet`, true);
+    // Checks again, because a client may have created the topic first.
+    return await this.#topic();
   }
 
   #topicConfig({ name }: TopicImage, config: string): string | undefined {

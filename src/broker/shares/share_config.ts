@@ -2,6 +2,7 @@
 
 import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
 import type { ShareSettings } from "../../coordinator/share/types.ts";
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { SHARE_VERSION } from "../../metadata/features.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { groupValue } from "../groups/group_config.ts";
@@ -31,7 +32,7 @@ export function shareConfigOf(
   version: number,
 ): ShareConfig {
   const group = { config, overrides };
-  const deadLetterTopic = groupValue(group, "errors.deadletterqueue.topic.name");
+  const deadLetterTopic = groupValue(group, DeadLetterConfig.topic);
   const hasWholeLetters = groupValue(group, "errors.deadletterqueue.whole.record.enable");
   return {
     lockMs: groupValue(group, "share.record.lock.duration.ms"),

@@ -1,5 +1,6 @@
 /** A topic with a share group as a job queue: prepares the group for its workers, and reports whether work is left. */
 
+import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
@@ -13,7 +14,6 @@ import { alterStartOffsets, fetchStartOffsets } from "../group/start_offsets.ts"
 const OFFSET_RESET = "share.auto.offset.reset";
 export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
 const DELIVERY_LIMIT = "share.delivery.count.limit";
-const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 /**
  * Default configs for a queue's group. Each is set only if the group has no value of its own and the brokers support
  * it.
@@ -51,7 +51,7 @@ export class Queue {
       const configs = await describeConfigs(this.#cluster, resource);
       const valueOf = (config: string) => configs.find(({ name }) => name === config)?.value;
       this.deliveryLimit = Number(valueOf(DELIVERY_LIMIT) ?? Infinity);
-      this.hasDeadLetters = Boolean(valueOf(DEAD_LETTER_TOPIC));
+      this.hasDeadLetters = Boolean(valueOf(DeadLetterConfig.topic));
       const chosen = configs.find(({ name, source }) => name === OFFSET_RESET && source === "group");
       isChosen = chosen !== undefined;
       this.#readsBacklog = chosen?.value === "earliest";
