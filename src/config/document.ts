@@ -1,7 +1,7 @@
 /** Help and documentation of configs, from the table. */
 
 import { type Definition, LONG_MAX, unitOf } from "./definition.ts";
-import { brokerAreas, type Table, topicTable } from "./table.ts";
+import { brokerAreas, groupTable, type Table, topicTable } from "./table.ts";
 import { formatValue } from "./values.ts";
 
 const durations = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1000]] as const;
@@ -38,7 +38,7 @@ function tableRow(name: string, definition: Definition): string {
     `\`${name}\``,
     definition.choices?.join(", ") ?? definition.type,
     shownDefault(name, definition),
-    definition.update ?? (Object.hasOwn(topicTable, name) ? "any time" : "at start"),
+    definition.update ?? (Object.hasOwn(topicTable, name) || Object.hasOwn(groupTable, name) ? "any time" : "at start"),
     notes.join(" "),
   ];
   return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
@@ -62,7 +62,8 @@ const HEAD = `<!-- deno-fmt-ignore-file -->
 
 # Configs
 
-The names are Kafka's; those under Sluice and \`retention.disk.percent\` are ours.
+The names are Kafka's. Sluice adds those under Sluice, \`retention.disk.percent\`, and the configs of groups for
+[back-off, due times, order by key and whole dead letters](queues.md).
 
 A value is looked for in this order: flags (\`--set log.segment.bytes=64MiB\`), environment variables
 (\`SLUICE_LOG_SEGMENT_BYTES\`), the variables of Kafka's container images (\`KAFKA_LOG_SEGMENT_BYTES\`), the config file
@@ -72,8 +73,9 @@ A value is looked for in this order: flags (\`--set log.segment.bytes=64MiB\`), 
 Durations can be written as \`500ms\`, \`5s\`, \`10m\`, \`12h\`, \`7d\` or \`2w\`, sizes as \`512B\`, \`64KiB\`, \`10MiB\` or \`1GiB\`
 (\`kB\`, \`MB\` and \`GB\` are thousands). Over Kafka's protocol values are plain numbers.
 
-The column \`changes\` says when a new value takes effect: topics at any time; of the other configs \`cluster-wide\` ones
-for all brokers at once, \`per-broker\` ones also for a single broker, and the rest when the broker starts.
+The column \`changes\` says when a new value takes effect: topics and groups at any time; of the other configs
+\`cluster-wide\` ones for all brokers at once, \`per-broker\` ones also for a single broker, and the rest when the
+broker starts.
 `;
 
 const WITHOUT_EFFECT = `## Configs without effect
@@ -84,7 +86,7 @@ names those that are set when it starts.
 
 /** The reference of all configs as Markdown; configs without an effect are listed separately. */
 export function configReference(): string {
-  const areas = Object.entries<Table>({ Topics: topicTable, ...brokerAreas }).map(([title, table]) =>
+  const areas = Object.entries<Table>({ Topics: topicTable, Groups: groupTable, ...brokerAreas }).map(([title, table]) =>
     [title, Object.entries(table).filter(([, definition]) => !definition.internal)] as const
   );
   const sections = (mark: "##" | "###", acts: boolean) =>
