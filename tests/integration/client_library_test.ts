@@ -19,6 +19,8 @@ import {
   recordsOf,
   sleep,
 } from "../harness/library/target.ts";
+import { record } from "../harness/registry.ts";
+import { startRestNode } from "../harness/rest.ts";
 import { Secured } from "../harness/secured.ts";
 
 const shared = sharedBroker({ configs: QUICK_GROUPS });
@@ -104,6 +106,35 @@ Deno.test("client: a job may close its worker and its client", async () => {
   assert.deepEqual(values, [1, 2]);
 });
 
+Deno.test("client: a job that reaches its timeout is aborted and delivered again", async () => {
+  await using kafka = await clientAt(target());
+  await kafka.send("hanging", recordsOf([1, 2]));
+  const signals = new Map<string, AbortSignal>();
+  const worker = kafka.work("hanging", { timeout: "50ms" }, ({ value, deliveryCount, signal }) => {
+    signals.set(`${value}/${deliveryCount}`, signal);
+    if (deliveryCount > 1) return "done";
+    // The first job ignores its signal, and the second fails when it is aborted.
+    return new Promise((_, reject) => value === 2 && signal.addEventListener("abort", reject));
+  });
+  await until(() => signals.size === 4, "two deliveries of each job");
+  await worker.close();
+  const reasons = Object.fromEntries([...signals].map(([job, { reason }]) => [job, reason?.name]));
+  assert.deepEqual(reasons, { "1/1": "TimeoutError", "1/2": undefined, "2/1": "TimeoutError", "2/2": undefined });
+  assert.deepEqual(kafka.warnings.map((text) => text.split(": ").at(-1)), Array(2).fill("timeout after 50 ms"));
+});
+
+Deno.test("client: the option registry names another schema registry", async () => {
+  await using other = await startRestNode();
+  await other.rest.done("POST", "/subjects/outside-value/versions", record("id"));
+  const options = { registry: `http://${bootstrapOf(other.node.httpAddress!)}` };
+  await using kafka = await clientAt({ ...target(), options });
+  await kafka.send("outside", { value: { id: 7 } }, { value: "schema" });
+  await using reader = await clientAt({ ...target(), options });
+  assert.deepEqual((await firstRecords(reader.consume("outside", { value: "schema" }), 1))[0]!.value, { id: 7 });
+  await using own = await clientAt(target());
+  await assert.rejects(own.send("outside", { value: { id: 8 } }, { value: "schema" }), /has no schema/);
+});
+
 Deno.test("client: values are written and read with the schemas of the cluster", async () => {
   await using kafka = await clientAt(target());
   const file = `${temporaryDirectory()}/order.avsc`;
@@ -143,6 +174,7 @@ Deno.test("client: invalid arguments are refused by name, without secrets", asyn
   await refused(() => kafka.consume("t", { groupId: "g" } as never), /unknown option "groupId"/);
   await refused(() => kafka.consume("t", { autoCommit: false }), /requires a group/);
   await refused(() => kafka.work("t", { parallel: 0 }, () => {}), /parallel is 0/);
+  await refused(() => kafka.work("t", { timeout: 0 }, () => {}), /timeout: invalid duration "0"/);
   await refused(() => kafka.admin.createTopic({ topic: "t", size: 1 } as never), /size is an unknown field/);
   await kafka.close();
   await refused(() => kafka.send("t", { value: 1 }), /the client is closed/);

@@ -8,6 +8,9 @@ import { Producer } from "../../client/producer/producer.ts";
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
 import { MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { lazily } from "../../core/work/lazily.ts";
+import type { Timers } from "../../platform/platform.ts";
+import { within } from "../../platform/time/within.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import { type ClientAccess, clientAccess } from "./access.ts";
@@ -37,6 +40,7 @@ const TRANSACTION_TIMEOUT_MS = 60_000;
 const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
   group: TEXT,
   parallel: integer(1, MAX_PARALLEL),
+  timeout: ANY,
   key: ANY,
   value: ANY,
   signal: SIGNAL,
@@ -122,6 +126,8 @@ function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: Wor
   checkOptions("work", options, WORK_OPTIONS);
   checkValue("work: the handler", parts.handle, FUNCTION);
   const serdes = parts.formats.serdes(options, "deserialize");
+  const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "work: timeout", 1);
+  const runner = { serdes, handle: parts.handle, timers: parts.cluster.timers, timeoutMs };
   const cluster = new Cluster(parts.cluster);
   const member: ShareWorker = new ShareWorker(cluster, {
     topic,
@@ -129,7 +135,7 @@ function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: Wor
     parallel: options.parallel ?? 1,
     stopsWhenEmpty: false,
     async handle(delivery) {
-      const outcome = await runAsJobOf([member, parts.open], () => runJob(delivery, serdes, parts.handle));
+      const outcome = await runAsJobOf([member, parts.open], () => runJob(delivery, runner));
       if (outcome.type === "accept") return outcome;
       const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
       const end = member.endAtLimit(delivery);
@@ -156,11 +162,18 @@ function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: Wor
   return worker;
 }
 
+interface JobRunner<V, K> {
+  readonly serdes: Serdes;
+  readonly timers: Timers;
+  /** Null for no limit. */
+  readonly timeoutMs: number | null;
+  handle(job: Job<V, K>): unknown;
+}
+
 /** Rejects if the schema registry fails. Otherwise every job would fail and use up its delivery attempts. */
 async function runJob<V, K>(
   delivery: Delivery,
-  serdes: Serdes,
-  handle: (job: Job<V, K>) => unknown,
+  { serdes, timers, timeoutMs, handle }: JobRunner<V, K>,
 ): Promise<Outcome> {
   try {
     await schemasFor(serdes, delivery, delivery);
@@ -171,9 +184,18 @@ async function runJob<V, K>(
   let outcome: Outcome | null = null;
   const reject = (reason = "no reason was given") =>
     void (outcome = { type: "reject", reason: messageOf(reason) });
+  // Created lazily, because most handlers never read the signal.
+  const controller = lazily(() => new AbortController());
   try {
     const { deliveryCount } = delivery;
-    await handle(Object.assign(decodeRecord<V, K>(serdes, delivery, delivery), { deliveryCount, reject }));
+    const job = Object.assign(decodeRecord<V, K>(serdes, delivery, delivery), { deliveryCount, reject });
+    const running = handle(Object.defineProperty(job as Job<V, K>, "signal", { get: () => controller().signal }));
+    if (timeoutMs === null) await running;
+    else if (await within(timers, timeoutMs, Promise.resolve(running).then(() => true)) === null) {
+      const timeout = new DOMException(`timeout after ${timeoutMs} ms`, "TimeoutError");
+      controller().abort(timeout);
+      throw timeout;
+    }
   } catch (error) {
     outcome ??= { type: "release", reason: messageOf(error) };
   }

@@ -14,6 +14,9 @@ export interface Signal {
   removeEventListener(type: "abort", listener: () => void): void;
 }
 
+/** The runtime's `AbortSignal` where its type is declared, so that `fetch` accepts it. */
+type RuntimeSignal = typeof globalThis extends { AbortSignal: { prototype: infer Own } } ? Own : Signal;
+
 export interface CallOptions {
   /** Rejects the call with the signal's reason. A request that was sent may still take effect. */
   readonly signal?: Signal | undefined;
@@ -149,6 +152,8 @@ export interface Consumer<V = unknown, K = string>
 export interface Job<V = unknown, K = string> extends ReceivedRecord<V, K> {
   /** 1 for the first delivery. */
   readonly deliveryCount: number;
+  /** Aborted with a "TimeoutError" when the job has reached {@link WorkOptions.timeout}. */
+  readonly signal: RuntimeSignal;
   /** Gives the record up when the handler ends: it is not delivered again. */
   reject(reason?: string): void;
 }
@@ -158,6 +163,8 @@ export interface WorkOptions<V = unknown, K = string> extends Formats<V, K> {
   readonly group?: string | undefined;
   /** How many jobs run at once; 1 by default. */
   readonly parallel?: number | undefined;
+  /** A job that takes longer is released for a retry, and the worker stops waiting for it. No limit by default. */
+  readonly timeout?: Duration | undefined;
   /** Does the same as {@link Worker.close}. */
   readonly signal?: Signal | undefined;
 }

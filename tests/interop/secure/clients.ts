@@ -4,6 +4,7 @@ import { Admin, type SASLMechanismValue } from "@platformatic/kafka";
 import { Kafka, logLevel } from "kafkajs";
 import { javaProgram } from "../../../scripts/testing/java.ts";
 import { hasProgram } from "../../../scripts/runtimes.ts";
+import { connect } from "../../../src/package/client/client.ts";
 import {
   type Access,
   javaAccess,
@@ -67,6 +68,16 @@ async function usePlatformatic(access: Use): Promise<void> {
   }
 }
 
+async function useSluice(access: Use): Promise<void> {
+  const { mechanism, user, password, token, patienceMs = 60_000 } = access;
+  const login = mechanism === "OAUTHBEARER"
+    ? { configs: { "sasl.mechanism": mechanism, "sasl.oauthbearer.token.command": `echo ${token}` } }
+    : mechanism && { sasl: { mechanism, username: user!, password: password! } };
+  const tls = access.authority !== undefined && pemsOf(access);
+  await using kafka = await connect(access.bootstrap, { tls, ...login, timeout: patienceMs, onWarning() {} });
+  await kafka.send(access.topic, { value: "secret" });
+}
+
 /** Starts a client in a process of its own; `words` is what it is told of an access. */
 async function startProcess(
   command: string,
@@ -112,6 +123,7 @@ const goClient = Deno.env.get("SLUICE_GO_CLIENT");
 
 /** All libraries that are tried. `.ci/run` installs what is not on npm. */
 export const secureClients: Readonly<Record<string, SecureClientKind>> = {
+  "sluice/client": { start: inProcess(useSluice) },
   "kafkajs": { start: inProcess(useKafkaJs) },
   "@platformatic/kafka": { start: inProcess(usePlatformatic) },
   "Debian's librdkafka": {
