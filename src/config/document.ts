@@ -38,7 +38,8 @@ function tableRow(name: string, definition: Definition): string {
     `\`${name}\``,
     definition.choices?.join(", ") ?? definition.type,
     shownDefault(name, definition),
-    definition.update ?? (Object.hasOwn(topicTable, name) || Object.hasOwn(groupTable, name) ? "any time" : "at start"),
+    definition.update ??
+      (Object.hasOwn(topicTable, name) || Object.hasOwn(groupTable, name) ? "any time" : "at start"),
     notes.join(" "),
   ];
   return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
@@ -86,9 +87,9 @@ names those that are set when it starts.
 
 /** The reference of all configs as Markdown; configs without an effect are listed separately. */
 export function configReference(): string {
-  const areas = Object.entries<Table>({ Topics: topicTable, Groups: groupTable, ...brokerAreas }).map(([title, table]) =>
-    [title, Object.entries(table).filter(([, definition]) => !definition.internal)] as const
-  );
+  const areas = Object.entries<Table>({ Topics: topicTable, Groups: groupTable, ...brokerAreas }).map((
+    [title, table],
+  ) => [title, Object.entries(table).filter(([, definition]) => !definition.internal)] as const);
   const sections = (mark: "##" | "###", acts: boolean) =>
     areas.flatMap(([title, all]) => {
       const entries = all.filter(([, definition]) => (definition.acts ?? false) === acts);

@@ -25,7 +25,9 @@ export function deadLetterTopicProblem(
 ): string | null {
   const name = `topic "${topic}"`;
   const wanted = `${DeadLetterConfig.enabled}=true`;
-  if (!topic.startsWith(prefix)) return `${name} does not begin with "${prefix}" (${DeadLetterConfig.prefix})`;
+  if (!topic.startsWith(prefix)) {
+    return `${name} does not begin with "${prefix}" (${DeadLetterConfig.prefix})`;
+  }
   if (enabled === undefined) return createsTopics ? null : `${name} does not exist; create it with ${wanted}`;
   return enabled.trim().toLowerCase() === "true" ? null : `${name} does not have ${wanted}`;
 }

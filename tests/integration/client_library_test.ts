@@ -119,8 +119,16 @@ Deno.test("client: a job that reaches its timeout is aborted and delivered again
   await until(() => signals.size === 4, "two deliveries of each job");
   await worker.close();
   const reasons = Object.fromEntries([...signals].map(([job, { reason }]) => [job, reason?.name]));
-  assert.deepEqual(reasons, { "1/1": "TimeoutError", "1/2": undefined, "2/1": "TimeoutError", "2/2": undefined });
-  assert.deepEqual(kafka.warnings.map((text) => text.split(": ").at(-1)), Array(2).fill("timeout after 50 ms"));
+  assert.deepEqual(reasons, {
+    "1/1": "TimeoutError",
+    "1/2": undefined,
+    "2/1": "TimeoutError",
+    "2/2": undefined,
+  });
+  assert.deepEqual(
+    kafka.warnings.map((text) => text.split(": ").at(-1)),
+    Array(2).fill("timeout after 50 ms"),
+  );
 });
 
 Deno.test("client: the option registry names another schema registry", async () => {
@@ -130,7 +138,9 @@ Deno.test("client: the option registry names another schema registry", async () 
   await using kafka = await clientAt({ ...target(), options });
   await kafka.send("outside", { value: { id: 7 } }, { value: "schema" });
   await using reader = await clientAt({ ...target(), options });
-  assert.deepEqual((await firstRecords(reader.consume("outside", { value: "schema" }), 1))[0]!.value, { id: 7 });
+  assert.deepEqual((await firstRecords(reader.consume("outside", { value: "schema" }), 1))[0]!.value, {
+    id: 7,
+  });
   await using own = await clientAt(target());
   await assert.rejects(own.send("outside", { value: { id: 8 } }, { value: "schema" }), /has no schema/);
 });

@@ -65,7 +65,9 @@ export const redriveGroup = operation({
   async run(cluster, { group, from, limit, dryRun }, caller) {
     const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
     const topic = configs.find(({ name }) => name === DeadLetterConfig.topic)?.value ?? "";
-    if (topic === "") throw new OperationError("conflict", `group "${group}" has no ${DeadLetterConfig.topic}`);
+    if (topic === "") {
+      throw new OperationError("conflict", `group "${group}" has no ${DeadLetterConfig.topic}`);
+    }
     caller.demand(TopicRight.READ, topic);
     caller.demand(GroupRight.READ, `${group}.redrive`);
     const progress = new GroupAdmin(cluster, `${group}.redrive`);

@@ -15,12 +15,7 @@ import { type Handler, handler, type RequestContext } from "../../server/handler
 import type { BrokerContext } from "../context.ts";
 import { COPIED_BYTES } from "../fetch/readers.ts";
 import { type LedShare, NO_ERROR } from "../shares/led_share.ts";
-import {
-  CLOSE_EPOCH,
-  OPEN_EPOCH,
-  partitionKey,
-  type SessionPartition,
-} from "../shares/sessions.ts";
+import { CLOSE_EPOCH, OPEN_EPOCH, partitionKey, type SessionPartition } from "../shares/sessions.ts";
 import { Fetched, type FetchLimits, ShareFetch } from "../shares/share_fetch.ts";
 import {
   acknowledge,

@@ -19,7 +19,9 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
       const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
       const topic = configs.find(({ name }) => name === DeadLetterConfig.topic)?.value ?? "";
       const problem = topic === "" ? null : await problemOf(cluster, topic);
-      if (problem !== null) findings.push({ status: "wrong", check: `dead letters of ${group}`, detail: problem });
+      if (problem !== null) {
+        findings.push({ status: "wrong", check: `dead letters of ${group}`, detail: problem });
+      }
     }
   } catch (error) {
     findings.push({

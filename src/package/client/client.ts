@@ -189,7 +189,9 @@ async function runJob<V, K>(
   try {
     const { deliveryCount } = delivery;
     const job = Object.assign(decodeRecord<V, K>(serdes, delivery, delivery), { deliveryCount, reject });
-    const running = handle(Object.defineProperty(job as Job<V, K>, "signal", { get: () => controller().signal }));
+    const running = handle(
+      Object.defineProperty(job as Job<V, K>, "signal", { get: () => controller().signal }),
+    );
     if (timeoutMs === null) await running;
     else if (await within(timers, timeoutMs, Promise.resolve(running).then(() => true)) === null) {
       const timeout = new DOMException(`timeout after ${timeoutMs} ms`, "TimeoutError");

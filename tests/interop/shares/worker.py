@@ -1,9 +1,7 @@
-"""A worker on confluent-kafka's share consumer: python share_worker.py BOOTSTRAP GROUP TOPIC.
-
-It releases the first delivery of each value that ends with 7, and prints each value that it accepts, until it is ended.
-"""
+"""A worker on confluent-kafka's share consumer; see kills_test.ts."""
 
 import sys
+import time
 
 from confluent_kafka import AcknowledgeType, ShareConsumer
 
@@ -12,6 +10,7 @@ consumer = ShareConsumer({"bootstrap.servers": bootstrap, "group.id": group, "sh
 consumer.subscribe([topic])
 while True:
     for message in consumer.poll(0.2):
+        time.sleep(0.002)
         value = message.value().decode()
         if value.endswith("7") and message.delivery_count() == 1:
             consumer.acknowledge(message, AcknowledgeType.RELEASE)
