@@ -21,6 +21,8 @@ export interface Load {
   readonly seconds: number;
   /** Ends the load early, when so many bytes have been sent. */
   readonly maxBytes?: number;
+  /** A pause before each write, in milliseconds. */
+  readonly pauseMs?: number;
 }
 
 /** What came of it. */
@@ -53,7 +55,7 @@ export function requestFrame(api: Api, version: number, body: unknown): Uint8Arr
 export function produceFrame(
   topic: string,
   batch: { count: number; size: number },
-  { partitions = [0] }: { readonly partitions?: readonly number[] } = {},
+  { partitions = [0], acks = 1 }: { readonly partitions?: readonly number[]; readonly acks?: number } = {},
 ): Uint8Array<ArrayBuffer> {
   const builder = new BatchBuilder({});
   const value = crypto.getRandomValues(new Uint8Array(batch.size));
@@ -63,7 +65,7 @@ export function produceFrame(
   const records = builder.build();
   return requestFrame(produce, 9, {
     transactionalId: null,
-    acks: 1,
+    acks,
     timeoutMs: 30_000,
     topicData: [{ name: topic, partitionData: partitions.map((index) => ({ index, records })) }],
   });
@@ -136,7 +138,7 @@ interface Course {
 /** Sends a frame for each answer: one write for all answers of a read. */
 async function runConnection(
   connection: Deno.TcpConn,
-  { connections, pipelined, frame }: Load,
+  { connections, pipelined, frame, pauseMs }: Load,
   course: Course,
 ): Promise<void> {
   connection.setNoDelay(true);
@@ -145,6 +147,10 @@ async function runConnection(
   const sentAt: number[] = [];
   let nowMs = performance.now();
   for (let due = pipelined; due + sentAt.length > 0;) {
+    if (pauseMs !== undefined) {
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      nowMs = performance.now();
+    }
     for (let index = 0; index < due; index++) sentAt.push(nowMs);
     const length = due * frame.length;
     course.bytesLeft -= length;

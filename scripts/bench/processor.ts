@@ -1,21 +1,24 @@
 /**
  * Where the processor time of a request goes, the kernel's part and other threads included:
  *
- *     deno run -A scripts/bench/processor.ts [--only WORD] [--seconds S] [--rows N]
+ *     deno run -A scripts/bench/processor.ts [--replicas] [--only WORD] [--seconds S] [--rows N] [--samples FILE]
  *
  * perf takes samples of an executable that serves ready-made requests. Each is counted for the function of ours that
  * was running, or had called what was running. JavaScriptCore's JITDump says which function a piece of compiled code
- * is. Needs Linux and perf.
+ * is. `--replicas` samples three nodes under replicated loads. `--samples` keeps the stacks. Needs Linux and perf.
  */
 
 import { startBroker } from "../testing/start_broker.ts";
 import { produceFrame, run } from "./load.ts";
 import { compileNamed } from "./named_executable.ts";
 import { numberOption, option } from "./options.ts";
-import { runClient } from "./peers/process.ts";
+import { runClient, sleep } from "./peers/process.ts";
+import { sluicePeer } from "./peers/sluice_peer.ts";
+import { type ReplicatedLoad, replicatedLoads, startNodes, withLoadTopic } from "./replicated_loads.ts";
 import { createTopic, TOPIC, type Workload, workloads } from "./workloads.ts";
 
 const SAMPLES_PER_SECOND = 2999;
+const PERF_START_MS = 500;
 /** Of a record of JITDump: its kind (0 is new code), its size, and for new code what its name comes after. */
 const RECORD_HEADER_BYTES = 16;
 const CODE_HEADER_BYTES = 56;
@@ -69,38 +72,52 @@ function countSamples(text: string): Map<string, Record<Kind, number>> {
   return counts;
 }
 
-async function profile(executable: string, workload: Workload, directory: string): Promise<void> {
+/** Samples the processes while `task` runs, and prints their time for each of the requests that `task` returns. */
+async function sample(name: string, pids: readonly number[], task: () => Promise<number>): Promise<void> {
+  const data = `${directory}/perf.data`;
+  const options = ["-k", "mono", "-g", "-F", `${SAMPLES_PER_SECOND}`, "-p", pids.join(","), "-o", data];
+  // perf records until the input of cat ends.
+  const args = ["record", "--quiet", ...options, "--", "cat"];
+  const recording = new Deno.Command("perf", { args, stdin: "piped" }).spawn();
+  await sleep(PERF_START_MS);
+  const requests = await task().finally(() => recording.stdin.close());
+  await recording.status;
+  for (const pid of pids) {
+    const dump = [...Deno.readDirSync(directory)].find((file) => file.name.endsWith(`-${pid}.dump`))!.name;
+    Deno.writeTextFileSync(`/tmp/perf-${pid}.map`, symbolsOf(Deno.readFileSync(`${directory}/${dump}`)));
+  }
+  const stdout = await runClient("perf", ["script", "-i", data, "-F", "comm,ip,sym,dso"], {
+    timeoutMs: 120_000,
+  });
+  for (const pid of pids) Deno.removeSync(`/tmp/perf-${pid}.map`);
+  if (option("samples") !== undefined) Deno.writeTextFileSync(option("samples")!, stdout);
+  print(name, countSamples(stdout), 1e6 / SAMPLES_PER_SECOND / requests);
+}
+
+async function profileCluster(executable: string, load: ReplicatedLoad): Promise<void> {
+  await using nodes = await startNodes(await sluicePeer({ form: "executable", executable }), 3);
+  await withLoadTopic(nodes, load, async (topic) => {
+    await load.send(topic, 5 * load.batches);
+    const pids = nodes.processes.map(({ pid }) => pid);
+    await sample(`three replicas, ${load.name}`, pids, () => load.send(topic, 2 * load.batches));
+  });
+}
+
+async function profile(executable: string, workload: Workload): Promise<void> {
   const { name, load } = workload;
-  Deno.env.set("BUN_JSC_useJITDump", "1");
-  Deno.env.set("BUN_JSC_jitDumpDirectory", directory);
   const seconds = numberOption("seconds", 5);
   const broker = await startBroker(undefined, executable);
   const { port, pid } = broker;
-  const data = `${directory}/perf.data`;
-  let requests = 0;
   try {
     await createTopic(port, workload);
     const frame = produceFrame(TOPIC, { count: 980, size: 1010 });
     await run({ connections: 2, pipelined: 2, frame, seconds: 0.3, port });
     // By then JavaScriptCore has compiled nearly everything that it will.
     await run({ ...load, port, seconds: 8 });
-    const options = ["-k", "mono", "-g", "-F", `${SAMPLES_PER_SECOND}`, "-p", `${pid}`, "-o", data];
-    const recording = runClient("perf", ["record", ...options, "--", "sleep", `${seconds}`], {
-      timeoutMs: seconds * 1000 + 60_000,
-    });
-    requests = (await run({ ...load, port, seconds })).requests;
-    await recording;
+    await sample(name, [pid], async () => (await run({ ...load, port, seconds })).requests);
   } finally {
     await broker.stop();
   }
-  const dump = [...Deno.readDirSync(directory)].find((file) => file.name.endsWith(`-${pid}.dump`))!.name;
-  const map = `/tmp/perf-${pid}.map`;
-  Deno.writeTextFileSync(map, symbolsOf(Deno.readFileSync(`${directory}/${dump}`)));
-  const stdout = await runClient("perf", ["script", "-i", data, "-F", "comm,ip,sym,dso"], {
-    timeoutMs: 120_000,
-  });
-  Deno.removeSync(map);
-  print(name, countSamples(stdout), 1e6 / SAMPLES_PER_SECOND / requests);
 }
 
 function print(name: string, counts: Map<string, Record<Kind, number>>, usPerSample: number): void {
@@ -120,9 +137,12 @@ function print(name: string, counts: Map<string, Record<Kind, number>>, usPerSam
 const directory = await Deno.makeTempDir({ prefix: "sluice-processor-" });
 try {
   const executable = await compileNamed(`${directory}/sluice`);
-  for (const workload of workloads.filter(({ name }) => name.includes(option("only") ?? ""))) {
-    await profile(executable, workload, directory);
-  }
+  Deno.env.set("BUN_JSC_useJITDump", "1");
+  Deno.env.set("BUN_JSC_jitDumpDirectory", directory);
+  const isChosen = ({ name }: { readonly name: string }) => name.includes(option("only") ?? "");
+  if (Deno.args.includes("--replicas")) {
+    for (const load of replicatedLoads.filter(isChosen)) await profileCluster(executable, load);
+  } else for (const workload of workloads.filter(isChosen)) await profile(executable, workload);
 } finally {
   Deno.removeSync(directory, { recursive: true });
 }
