@@ -411,7 +411,7 @@ const replicas: readonly Mutation[] = [
     name: "replication: leave out of a session what found no room (KIP-227)",
     in: "RoundBuilder.#keepInMind",
     find: "links.change(wanted);",
-    replace: "",
+    replace: "return;",
   },
   {
     name: "replication: read for two requests of a session at once",

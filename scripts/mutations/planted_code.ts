@@ -5,6 +5,8 @@ import { join } from "node:path";
 import ts from "typescript";
 import type { Edit, Mutation } from "./mutations.ts";
 
+const compilerOptions = { target: ts.ScriptTarget.ESNext };
+
 /** A part of a source file. */
 interface Place {
   readonly path: string;
@@ -58,6 +60,13 @@ export class PlantedCode {
     for (const { path, start, end, replace } of places.sort((a, b) => b.start - a.start)) {
       const text = changed.get(path) ?? this.sources.get(path)!;
       changed.set(path, text.slice(0, start) + replace + text.slice(end));
+    }
+    for (const [path, text] of changed) {
+      const [problem] = ts.transpileModule(text, { reportDiagnostics: true, compilerOptions }).diagnostics ??
+        [];
+      if (problem !== undefined) {
+        throw new Error(`the planted bug "${mutation.name}" is a syntax error in ${path}`);
+      }
     }
     return changed;
   }
