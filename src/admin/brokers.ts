@@ -39,8 +39,9 @@ export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Pl
 const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => `${topic}-${index}`;
 
 /**
- * Plans the moves that empty a broker, skipping the partitions in `givenUp`. `obstacle` says why some replicas cannot
- * move. With `fewerReplicas`, only the last replica of a partition can be an obstacle.
+ * Plans the moves that take all replicas off the broker `node`, except those of the partitions in `givenUp`. If a
+ * replica has no broker to move to, the result has an `obstacle` and no moves. With `fewerReplicas`, such a replica is
+ * dropped instead, unless it is the partition's last one.
  */
 export function drainPlan(
   facts: BalanceFacts,

@@ -37,7 +37,10 @@ export async function setConfigs(
   );
 }
 
-/** Requests about the configs of a broker go to that broker. */
+/**
+ * Throws if the resource is a broker that is not in the cluster's metadata. A request about a broker's configs must go
+ * to that broker.
+ */
 async function findBroker(cluster: Cluster, { type, name }: ConfigResource): Promise<void> {
   if (type !== ResourceType.BROKER || name === "") return;
   await cluster.refresh([]);

@@ -47,7 +47,7 @@ export const brokerId = integer({
   examples: [1],
 });
 
-/** Some partitions of a topic. */
+/** An optional input field that limits an operation to some partitions of a topic. */
 export const partitionIndexes = optional(
   list(partitionIndex, {
     description: "Only these partitions; by default all.",
@@ -99,7 +99,10 @@ export const groupId = string({
 
 const POSITION = new RegExp(`^(earliest|latest|-?\\d{1,19}|@\\d{1,19}|${MOMENT_PATTERN})$`);
 
-/** `earliest`, `latest`, an offset, `-N` before the end, `@` and Unix milliseconds, or a time. */
+/**
+ * Parses a position in a log: `earliest`, `latest`, an offset, `-N` (N records before the end), `@` followed by Unix
+ * milliseconds, or a date and time.
+ */
 export function parsePosition(text: string): Position {
   if (!POSITION.test(text)) throw noPosition(text);
   if (text === "earliest") return { at: "start" };
@@ -122,7 +125,7 @@ function noPosition(text: string): InvalidValue {
   );
 }
 
-/** A time as Unix milliseconds or as text; -1 means none. */
+/** The schema of a timestamp: Unix milliseconds, or a date and time as text. -1 means no timestamp. */
 export const timestamp: Schema<Long> = either("Unix milliseconds or a time such as 2026-01-31T12:00:00Z", [
   long({ minimum: NO_TIMESTAMP }),
   {
@@ -172,7 +175,7 @@ export function position(description: string): Schema<Position> {
   };
 }
 
-/** Where to begin in the log; `otherwise` by default. */
+/** Creates the schema of an optional start position in a log. The default is `otherwise`. */
 export function positionOr(otherwise: string): OptionalSchema<Position> {
   const schema = position("Where to begin:");
   return {

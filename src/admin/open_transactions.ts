@@ -6,11 +6,11 @@ import { keyOf } from "../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../client/leaders.ts";
 import { LATEST, reachableOffsets } from "../client/offsets.ts";
 
-/** Shorter transactions are normal traffic, in milliseconds. */
+/** Transactions that have been open for fewer milliseconds than this are normal traffic and are not reported. */
 const MIN_OPEN_MS = 2_000;
-/** A transaction without a coordinator and without writes for this long is hanging, in milliseconds. */
+/** A transaction counts as hanging if no coordinator knows it and it has had no write for this many milliseconds. */
 const HANGING_MS = 15_000;
-/** The most transactions, and the most blocked partitions, to describe. */
+/** Upper limit on the number of transactions, and on the number of blocked partitions, that are described. */
 const MAX_DESCRIBED = 100;
 
 /** A partition in which consumers with read_committed wait for a transaction. */
@@ -35,7 +35,10 @@ export interface OpenTransaction {
   readonly holds: readonly BlockedPartition[];
 }
 
-/** The oldest first. The client must have the metadata of `places`. */
+/**
+ * Returns the long-running and hanging transactions, oldest first. The client must already have the metadata of the
+ * partitions in `places`.
+ */
 export async function openTransactions(
   cluster: Cluster,
   places: readonly TopicPartition[],
@@ -63,7 +66,8 @@ export async function openTransactions(
     .filter(({ producerId, startMs }) =>
       nowMs - startMs > HANGING_MS && !found.some((one) => one.producerId === producerId)
     );
-  // Producers choose their timestamps, so a transaction that looks idle may have just begun.
+  // Checks whether a coordinator knows these producers. Producers set their own timestamps, so a transaction that looks
+  // idle may have just begun.
   const known = silent.length === 0 ? [] : await listTransactions(cluster, { openForMs: -1 });
   for (const { producerId, startMs } of silent) {
     if (known.some((one) => one.producerId === producerId)) continue;

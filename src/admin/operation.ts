@@ -1,6 +1,7 @@
 /**
- * An operation on a cluster, declared once: name, input, output, rights and `run`. It uses only Kafka's protocol, so it
- * works against any Kafka. REST mounts it, a command adds flags and columns, and the dashboard imports its types.
+ * Defines admin operations. Each is declared once, with its name, input, output, required rights and `run` function. An
+ * operation uses only the Kafka protocol, so it works with any Kafka cluster. The REST API, the command line and the
+ * dashboard share these declarations.
  */
 
 import type { Cluster } from "../client/cluster.ts";
@@ -20,12 +21,13 @@ import {
  */
 export interface Caller {
   /**
-   * Whether the caller has a right, by default on the cluster. Logs nothing, because it is meant for filtering lists.
+   * Returns whether the caller has `right` on the resource `name` (default: the cluster). A denial is not logged,
+   * because this check is used to filter lists.
    */
   has(right: Right, name?: string): boolean;
-  /** Throws when the caller lacks a right, by default on the cluster. */
+  /** Throws if the caller lacks `right` on the resource `name` (default: the cluster). */
   demand(right: Right, name?: string): void;
-  /** Adds the request to the audit log, once for each request. */
+  /** Records in the audit log that this request changed something. Repeated calls add only one entry. */
   noteChange(): void;
 }
 
@@ -44,34 +46,34 @@ export class OperationError extends Error {
 }
 
 export interface OperationDefinition<Fields extends Shape, Output> {
-  /** Unique; the `operationId` of OpenAPI. */
+  /** The unique name of the operation, also used as its `operationId` in OpenAPI. */
   readonly name: string;
   /**
    * The REST method and path. Input fields in braces come from the path. The other fields come from the query for GET
    * and DELETE, and from the JSON body for other methods.
    */
   readonly route: `${"GET" | "POST" | "PATCH" | "DELETE"} /${string}`;
-  /** Its section in OpenAPI. */
+  /** The tag that groups the operation in the OpenAPI document. */
   readonly tag: string;
   readonly summary: string;
   readonly description?: string;
   /**
-   * The rights required on the input's `topic`, `group` or `transactionalId`. If the input lacks that field, they are
-   * required on all topics or on the cluster.
+   * The rights that the caller needs on the resource named by the input field `topic`, `group` or `transactionalId`.
+   * Without such a field, the caller needs them on all topics or on the cluster.
    */
   readonly needs: readonly Right[];
   readonly input: Fields;
   /** Other names of input fields. */
   readonly aliases?: Readonly<Record<string, keyof Fields & string>>;
-  /** Left out when there is no result. */
+  /** The schema of the result. Omitted if the operation returns nothing. */
   readonly output?: Schema<Output>;
   /** Whether it creates its resource (status 201). */
   readonly creates?: boolean;
   /** Whether this input only asks for a preview. */
   isDryRun?(input: ShapeOf<Fields>): boolean;
   /**
-   * The slowest party that the operation waits for. This matters because a waiting request delays all later requests on
-   * its connection. By default "broker" for GET and "controller" for changes.
+   * The slowest component that the operation waits for. It is declared because a waiting request delays all later
+   * requests on the same connection. Default: "broker" for GET, "controller" for other methods.
    */
   readonly waitsFor?: "broker" | "coordinator" | "controller";
   run(cluster: Cluster, input: ShapeOf<Fields>, caller: Caller): Promise<NoInfer<Output>>;
@@ -84,11 +86,14 @@ type GivenInput<F extends Shape> =
 
 export interface Operation<Fields extends Shape, Output>
   extends Omit<OperationDefinition<Fields, Output>, "run"> {
-  /** Fills in defaults, and leaves validation to the caller's parser. Throws {@link OperationError} and client errors. */
+  /**
+   * Runs the operation with defaults for missing fields. The input is not validated here; the caller must parse it
+   * first. Throws {@link OperationError} or an error of the Kafka client.
+   */
   run(cluster: Cluster, input: GivenInput<Fields>, caller?: Caller): Promise<Output>;
 }
 
-/** An operation without its types, for lists of operations. */
+/** An operation with any input and output types, for use in lists of operations. */
 // deno-lint-ignore no-explicit-any -- the types were checked at the declaration
 export type AnyOperation = Operation<any, any>;
 

@@ -1,4 +1,4 @@
-/** All operations: every export of these files that `operation` has made. */
+/** The list of all admin operations, collected from the exports of the modules below. */
 
 import * as acls from "./access/acls.ts";
 import * as connections from "./access/connections.ts";

@@ -49,8 +49,8 @@ const programState = struct({
 });
 
 /**
- * A program counts as failed if it fails on any broker, and as running if any broker runs it. `alive` has the ids of
- * the live brokers.
+ * Combines the states of a program on the live brokers (`alive`) into one state. It is "failing" if the program fails
+ * on any broker, otherwise "running" if any broker runs it.
  */
 export function stateOfProgram(program: Program, alive: ReadonlySet<number>): Infer<typeof programState> {
   const brokers = [...program.instances].filter(([id]) => alive.has(id)).sort(([a], [b]) => a - b)

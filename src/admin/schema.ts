@@ -1,13 +1,12 @@
 /**
- * Schemas of inputs and outputs: one declaration parses and validates a value, describes it in the OpenAPI document
- * (JSON Schema 2020-12) and has a TypeScript type. A valid value costs only its new objects; the error path is built
- * only when there is an error.
+ * Schemas for the inputs and outputs of operations. One declaration parses and validates a value, describes it in the
+ * OpenAPI document (JSON Schema 2020-12), and provides its TypeScript type. Reading a valid value allocates only the
+ * result; the path of a field is built only for an error.
  *
- * Why not a library: the route that creates topics was tried with @hono/zod-openapi 1.6. The library would save about
- * 200 of the 600 lines here and in openapi.ts, but adds 400 kB to the executable, and takes 47 ms of processor time to
- * load, compared with 4 ms for these files. It rounds 64-bit integers, rejects other spellings of a field
- * (`num_partitions`), and says "expected number, received string" where we name the value and its bounds. Each of these
- * problems needs our own workaround.
+ * We tried @hono/zod-openapi 1.6 on the route that creates topics, and decided against it. It would save about 200 of
+ * the 600 lines here and in openapi.ts. But it adds 400 kB to the executable, and takes 47 ms of processor time to load
+ * instead of 4 ms. It also rounds 64-bit integers, rejects other spellings of a field (`num_partitions`), and omits the
+ * value and its bounds from error messages. Each of these problems would need a workaround.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -23,7 +22,7 @@ export type Json = null | boolean | number | string | readonly Json[] | { readon
 /** Reads a value of type `T` and describes it. */
 export interface Schema<T> {
   readonly json: JsonSchema;
-  /** The value, with defaults for missing fields. Throws {@link InvalidValue}. */
+  /** Validates `value` and returns it, with defaults for missing fields. Throws {@link InvalidValue}. */
   read(value: unknown): T;
   /** Parses text from a path or a query. Throws {@link InvalidValue}. */
   parse?(text: string): T;
@@ -37,7 +36,7 @@ export class InvalidValue extends Error {
   override readonly name = "InvalidValue";
   #path: (string | number)[] = [];
 
-  /** The same error, relative to the enclosing object or list. */
+  /** Prepends the field name or list index `key` to the path of this error, and returns the error. */
   inside(key: string | number): this {
     this.#path.unshift(key);
     return this;
@@ -73,7 +72,7 @@ function scalar<T>(
   wanted: string,
   { accept, parse }: {
     readonly accept: (value: unknown) => T | undefined;
-    /** Converts text from a path or a query to a value; omitted when the value is the text itself. */
+    /** Converts text from a URL path or query string to a value. Omitted if the text needs no conversion. */
     readonly parse?: (text: string) => unknown;
   },
 ): Schema<T> {
@@ -85,7 +84,7 @@ function scalar<T>(
   return { json, read, parse: (text) => read(parse?.(text) ?? text) };
 }
 
-/** Text. A pattern must match the whole text. */
+/** Creates a schema for a string. A `pattern` must be written to match the whole string. */
 export function string(options: {
   readonly description?: string;
   readonly minLength?: number;
@@ -123,7 +122,7 @@ export function parsed<T>(parse: (text: string) => T, options: Parameters<typeof
   return { json: text.json, read, parse: read };
 }
 
-/** An integer, by default in the range that JSON numbers represent exactly. */
+/** Creates a schema for an integer. The default range is that of JavaScript's safe integers. */
 export function integer(options: {
   readonly description?: string;
   readonly minimum?: number;
@@ -141,7 +140,7 @@ export function integer(options: {
   });
 }
 
-/** A whole number of 64 bits. */
+/** Creates a schema for a 64-bit integer. */
 export function long(
   options: { readonly description?: string; readonly minimum?: number } = {},
 ): Schema<Long> {
@@ -156,7 +155,7 @@ export function long(
   });
 }
 
-/** Any finite number. */
+/** Creates a schema for a finite number. */
 export function number(options: { readonly description?: string } = {}): Schema<number> {
   return scalar({ type: "number", ...options }, "a number", {
     accept(given) {
@@ -167,7 +166,7 @@ export function number(options: { readonly description?: string } = {}): Schema<
   });
 }
 
-/** True or false. */
+/** Creates a schema for a boolean. */
 export function boolean(options: { readonly description?: string } = {}): Schema<boolean> {
   return scalar({ type: "boolean", ...options }, "true or false", {
     accept: (value) => typeof value === "boolean" ? value : undefined,
@@ -175,7 +174,7 @@ export function boolean(options: { readonly description?: string } = {}): Schema
   });
 }
 
-/** One of some texts. */
+/** Creates a schema for a string that must be one of `values`. */
 export function oneOf<const T extends string>(
   values: readonly T[],
   options: { readonly description?: string } = {},
@@ -196,7 +195,7 @@ export function anyJson(options: { readonly description?: string } = {}): Schema
   };
 }
 
-/** A value or null. */
+/** Creates a schema that accepts null as well as the values of `schema`. */
 export function nullable<T>(schema: Schema<T>): Schema<T | null> {
   const { type } = schema.json;
   const json = typeof type === "string" && !("enum" in schema.json)
@@ -205,7 +204,7 @@ export function nullable<T>(schema: Schema<T>): Schema<T | null> {
   return { json, read: (value) => value === null ? null : schema.read(value) };
 }
 
-/** Elements of one kind. */
+/** Creates a schema for an array whose items match `element`. */
 export function list<T>(
   element: Schema<T>,
   options: { readonly description?: string; readonly minItems?: number; readonly maxItems?: number } = {},
@@ -229,7 +228,7 @@ export function list<T>(
   };
 }
 
-/** An object with arbitrary field names. */
+/** Creates a schema for an object with arbitrary keys, whose values match `element`. */
 export function mapOf<T>(
   element: Schema<T>,
   options: { readonly description?: string; readonly maxProperties?: number } = {},
@@ -267,7 +266,7 @@ export interface OptionalSchema<T> extends Schema<T> {
   readonly isOptional: true;
 }
 
-/** An optional field: when omitted, it is undefined and is not sent as null. */
+/** Makes a field optional. An omitted field is read as undefined, not as null. */
 export function optional<T>(schema: Schema<T>): OptionalSchema<T | undefined> {
   return {
     ...schema,
@@ -286,7 +285,7 @@ export function withDefault<T extends Json>(schema: Schema<T>, value: T): Option
   };
 }
 
-/** The fields of an object. */
+/** The schemas of an object's fields, by field name. */
 export type Shape = { readonly [name: string]: Schema<unknown> };
 
 type OptionalKeys<F extends Shape> = {
@@ -298,7 +297,7 @@ export type ShapeOf<F extends Shape> =
   & { readonly [K in Exclude<keyof F, OptionalKeys<F>>]: Infer<F[K]> }
   & { readonly [K in OptionalKeys<F>]?: Infer<F[K]> | undefined };
 
-/** An object with these fields and no others. */
+/** Creates a schema for an object with the given fields. Unknown fields are rejected. */
 export function struct<F extends Shape>(
   fields: F,
   options: {
@@ -343,14 +342,15 @@ export function struct<F extends Shape>(
 
 const plain = (name: string) => name.replaceAll(/[_-]/g, "").toLowerCase();
 
-/** The name among `names` that differs only in case and underscores, as `member_id` does from `memberId`. */
+/** Finds `name` in `names`, ignoring case, underscores and hyphens. For example, `member_id` finds `memberId`. */
 export function sameName(name: string, names: readonly string[]): string | undefined {
   const wanted = plain(name);
   return names.find((one) => plain(one) === wanted);
 }
 
 /**
- * The fields of an object, renamed to their names in the source code. Throws {@link InvalidValue} for unknown fields.
+ * Returns a copy of `given` in which aliases and other spellings are replaced by the declared field names. Throws
+ * {@link InvalidValue} for an unknown field.
  */
 function respelled(
   given: Readonly<Record<string, unknown>>,
@@ -394,16 +394,19 @@ export function either<const S extends readonly Schema<unknown>[]>(
   };
 }
 
-/** The key under which a reference stores its schema. It is a symbol, so it does not appear in JSON. */
+/**
+ * The key under which a `$ref` object keeps the schema that it refers to. The key is a symbol, so it is not serialized
+ * to JSON.
+ */
 export const COMPONENT: unique symbol = Symbol("component");
 
-/** A named schema, which the document contains once and refers to elsewhere. */
+/** A named schema. The OpenAPI document defines it once and refers to it with `$ref`. */
 export interface Component {
   readonly name: string;
   readonly json: JsonSchema;
 }
 
-/** Names a schema. */
+/** Gives a schema a name, so that the OpenAPI document defines it once and refers to it with `$ref`. */
 export function named<S extends Schema<unknown>>(name: string, schema: S): S {
   const component: Component = { name, json: schema.json };
   return { ...schema, json: { $ref: `#/components/schemas/${name}`, [COMPONENT]: component } };

@@ -9,7 +9,10 @@ import { partitionIndex } from "./fields.ts";
 import { operation, OperationError } from "./operation.ts";
 import { integer, list, long, nullable, oneOf, optional, string, struct } from "./schema.ts";
 
-/** The default of `transaction.max.timeout.ms`: a coordinator ends every transaction that is idle for longer. */
+/**
+ * The idle time after which a transaction counts as hanging. It equals the default of `transaction.max.timeout.ms`,
+ * after which a coordinator would have ended the transaction.
+ */
 const HANGING_AFTER_MS = 900_000;
 
 const transactionalId = string({

@@ -15,7 +15,7 @@ import { within } from "../platform/time/within.ts";
 
 export interface TopicToCreate {
   readonly name: string;
-  /** -1 uses the controller's default. */
+  /** The number of partitions; -1 selects the controller's default. */
   readonly partitions: number;
   readonly replicationFactor: number;
   readonly configs?: Readonly<Record<string, string>>;
@@ -30,10 +30,10 @@ export function possibleReplicas(configured: number, { image }: MetadataCache, c
   return Math.max(1, Math.min(configured, replicaPlaces(alive, config.values)));
 }
 
-/** Asks the controller to create topics, with the permissions of the client. */
+/** A function that sends a CreateTopics request to the controller, with the permissions of the client. */
 export type AskController = (request: CreateTopicsRequest) => Promise<Decoded<typeof createTopics.response>>;
 
-/** A topic that is being created; `settle` resolves all its waiters. */
+/** A topic that is being created. `settle` passes the resulting error code to all requests that wait for the topic. */
 interface Creation {
   readonly topic: TopicToCreate;
   readonly settle: (errorCode: number) => void;
@@ -45,16 +45,16 @@ interface Refused {
 }
 
 /**
- * The maximum number of topics that one metadata request may create. The response reports the others as unknown, and
- * the client requests those that it needs again.
+ * The maximum number of topics that one Metadata request may create. Further topics are reported as unknown, and the
+ * client requests them again if it needs them.
  */
 export const MAX_TOPICS_PER_REQUEST = 1_000;
 /** The maximum numbers of topics and of partitions in one request to the controller. */
 const TOPICS_PER_PART = 64;
 const PARTITIONS_PER_PART = 1_000;
-/** The timeout for the controller. */
+/** The timeout of a CreateTopics request to the controller. */
 const CREATE_TIMEOUT_MS = 5_000;
-/** The timeout until this broker's metadata shows the leaders of the new topic. */
+/** How long to wait for a new topic's leaders to appear in this broker's metadata. */
 const VISIBLE_TIMEOUT_MS = 5_000;
 /**
  * How long a response waits for new topics. It is short because later responses on the same connection wait too, and a
@@ -62,8 +62,8 @@ const VISIBLE_TIMEOUT_MS = 5_000;
  */
 const ANSWER_TIMEOUT_MS = 500;
 /**
- * How long a deleted topic is remembered, in milliseconds. During this time, clients may be checking that the topic is
- * gone.
+ * How long the deletion of a topic is remembered. A client that requests the topic during this time may only be
+ * checking that it is gone.
  */
 const DELETION_REMEMBERED_MS = 5_000;
 
@@ -76,7 +76,7 @@ export class AutoTopics {
   readonly #parts: AutoTopicsParts;
   /** Creations in progress by topic name; each resolves with an error code. */
   readonly #underWay = new Map<string, Promise<number>>();
-  /** When topics were deleted, by name, the oldest first. */
+  /** The deletion time of each recently deleted topic, by topic name, oldest first. */
   readonly #deletedAtMs = new Map<string, number>();
 
   constructor(parts: AutoTopicsParts) {
@@ -98,10 +98,11 @@ export class AutoTopics {
   }
 
   /**
-   * Creates the topics that a client requested, and resolves with error codes as {@link create} does. A client that
-   * requests a topic right after its deletion may be checking that the topic is gone. So the first response reports the
-   * topic as unknown, as Kafka does for every topic that it creates. `ask` sends the requests on behalf of the client,
-   * so that its permissions and quotas apply.
+   * Creates the topics that a client requested, and resolves with an error code for each, as {@link create} does. `ask`
+   * sends the requests on behalf of the client, so that its permissions and quotas apply.
+   *
+   * For a topic that was just deleted, the first response is UNKNOWN_TOPIC_OR_PARTITION, because the client may be
+   * checking that the topic is gone. Kafka responds like this for every topic that it auto-creates.
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");
@@ -132,7 +133,10 @@ export class AutoTopics {
     return (await this.#answers([topic.name])).get(topic.name)!;
   }
 
-  /** The error codes for topics that are being created. */
+  /**
+   * Waits briefly for topics that are being created, and returns an error code for each. A topic that is not ready in
+   * time gets LEADER_NOT_AVAILABLE.
+   */
   async #answers(names: readonly string[]): Promise<Map<string, number>> {
     const codes = new Map<string, number>(names.map((name) => [name, ErrorCode.LEADER_NOT_AVAILABLE]));
     if (names.length === 0 || !this.#parts.channel.hasController) return codes;
@@ -175,8 +179,8 @@ export class AutoTopics {
   }
 
   /**
-   * Creates one part, and resolves with the rejected topics. The other creations are settled once their topics have
-   * leaders.
+   * Sends one CreateTopics request for `creations`, and resolves with the topics that were rejected. Each accepted
+   * creation completes later, when its topic has leaders.
    */
   async #createPart(creations: readonly Creation[], ask: AskController): Promise<Refused[]> {
     let response: Awaited<ReturnType<AskController>>;

@@ -1,6 +1,6 @@
 /**
- * A broker: the partitions it holds, the APIs it serves, and its lease in the cluster. The composition root gives it a
- * platform, a config, a log manager and a connection to the controller, and feeds it the committed metadata images.
+ * A broker holds partitions, serves the Kafka APIs and keeps its session with the controller. The composition root
+ * provides its platform, config, log manager and controller connection, and passes it each committed metadata image.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -72,7 +72,10 @@ export interface BrokerOptions {
   readonly softwareVersion: string;
   readonly features: readonly SupportedFeature[];
   readonly advertised: BrokerContext["advertised"];
-  /** Runs the checks of this broker's config changes that need this machine. Returns null if the changes are valid. */
+  /**
+   * Validates changes to this broker's configs, as far as the checks must run on this machine. Returns an error
+   * message, or null if the changes are valid.
+   */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
   readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
@@ -88,7 +91,7 @@ export interface NodeLogins {
   readonly brokers: ClientLogin | null;
 }
 
-/** Where the broker can be reached, known once its listeners are open. */
+/** The data with which the broker registers. It is known once the broker's listeners are open. */
 export interface BrokerPresence {
   /** The incarnation id: random for every start (KIP-631). */
   readonly incarnationId: Uuid;
@@ -96,8 +99,8 @@ export interface BrokerPresence {
   readonly rack: string | null;
   readonly logDirs: readonly Uuid[];
   /**
-   * Whether the broker may register even if its id was removed from the cluster. True if the broker is new, or was
-   * instructed to join.
+   * Whether the broker may register even if its id was removed from the cluster earlier. True for a new broker, and for
+   * one that was told to join.
    */
   readonly joins?: boolean;
 }
@@ -123,8 +126,8 @@ export class Broker {
   readonly #replication: Replication;
   readonly #parts = new Parts();
   /**
-   * Heartbeats have their own connection, because a heartbeat timeout closes the connection. Other requests on it would
-   * then be retried, although the controller may have executed them.
+   * A separate controller channel for heartbeats. A heartbeat timeout closes the connection. On a shared connection,
+   * other requests would then be retried although the controller may have executed them.
    */
   readonly #heartbeats: ControllerChannel;
   #lifecycle: BrokerLifecycle | undefined;
@@ -152,7 +155,7 @@ export class Broker {
       hasFailed: (directory) => this.#directories().offline.includes(directory),
       events: this.#parts,
     });
-    // A marker request waits for replication, so it gets its own connections and blocks no other request.
+    // WriteTxnMarkers requests wait for replication, so they use their own connections and do not block other requests.
     const markerPeers = this.#newPeers("markers", metadata);
     const verifierPeers = this.#newPeers("transactions", metadata);
     const repairPeers = this.#newPeers("repair", metadata);
@@ -202,7 +205,7 @@ export class Broker {
     this.metrics = new BrokerMetrics(this.#context);
   }
 
-  /** Every part that handles an event or has to be stopped. */
+  /** Lists the broker's components that handle events or must be stopped. */
   #listParts(allPeers: readonly Peers[], tiering: Tiering | undefined): Part[] {
     const { channel, replicas, groups, transactions, autoTopics, metadata, logMoves, rates, diskGuard } =
       this.#context;
@@ -218,7 +221,8 @@ export class Broker {
       shares.coordinator.shards,
       shares.coordinator,
       autoTopics,
-      // The order matters: the parts above must apply an image before it is published to requests.
+      // The order of this list matters: the components above must apply a metadata image before this entry makes it
+      // visible to requests.
       { onMetadata: (_, image) => metadata.publish(image), stop: () => metadata.close() },
       shares,
       {
@@ -245,10 +249,12 @@ export class Broker {
         stop: () => this.#damaged.wake(),
       },
       tiering ?? {},
-      // Starts the log moves again, because a log that is opened late may have an unfinished move to another directory.
+      // Restarts the moves between log directories when a log is opened late, because that log may have an unfinished
+      // move.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
-        // If a disk is full, other brokers may be able to take over its new partitions.
+        // When topics change while a disk is full, sends a heartbeat at once, so that the controller can move new
+        // partitions from that disk to other brokers.
         onMetadata: ({ topics }) =>
           topics.size > 0 && this.#directories().full.length > 0 && this.#lifecycle?.tell(),
         stop: () => diskGuard.stop(),
@@ -258,7 +264,7 @@ export class Broker {
     ];
   }
 
-  /** The context of the handlers. */
+  /** Creates the context that the request handlers share. */
   #newContext({ metadata, channel, replicas, markerPeers, verifierPeers, sharePeers }: {
     readonly metadata: MetadataCache;
     readonly channel: ControllerChannel;
@@ -331,7 +337,8 @@ export class Broker {
       network: networks.brokers,
       clock: platform.clock,
       timers: platform.timers,
-      // A replica on a nearly full disk stops fetching as long as enough other replicas are in sync.
+      // Lets a replica fetch if its disk has room. On a nearly full disk, a replica fetches only while it is in the
+      // ISR.
       hasRoom: (partition) =>
         partition.state.isr.includes(partition.localId) ||
         !diskGuard.isFull(replicas.directoryOf(partition)),
@@ -354,7 +361,8 @@ export class Broker {
         clientId: `broker-${nodeId}-${purpose}`,
         softwareVersion,
         requestTimeoutMs: config.get("request.timeout.ms"),
-        // A process that is starting or stopping may accept connections without answering.
+        // Connecting has its own timeout, because a broker that is starting or stopping may accept a connection and
+        // never respond.
         connectTimeoutMs: CONNECT_TIMEOUT_MS,
         login: this.#options.logins?.brokers ?? null,
       },
@@ -390,7 +398,7 @@ export class Broker {
     return this.#context.groups;
   }
 
-  /** The state that the broker keeps for waiting or returning clients, and the limits on that state. */
+  /** The current number of fetch sessions, their limit, and the number of waiting produce requests. */
   get held() {
     const { fetchSessions, replicas, config } = this.#context;
     return {
@@ -400,7 +408,10 @@ export class Broker {
     };
   }
 
-  /** Applies committed metadata: logs are opened and roles taken before the image is published. */
+  /**
+   * Applies a committed metadata image. Logs are opened and leader and follower roles are assigned before requests can
+   * see the image.
+   */
   onImage(image: MetadataImage, change: MetadataChange): void {
     this.#context.access.useAcls(image.acls);
     this.#context.quotas.useQuotas(image.clientQuotas);
@@ -425,7 +436,7 @@ export class Broker {
     };
   }
 
-  /** The size and traffic of each partition that this broker leads. */
+  /** Returns the size and throughput of each partition that this broker leads. */
   #loads() {
     const { replicas, rates } = this.#context;
     const led = [...replicas.partitions()].filter((partition) => partition.isLeader);
@@ -480,7 +491,8 @@ export class Broker {
       onHeard: () => this.#heardMs = platform.clock.monotonicMs(),
     });
     await this.#lifecycle.start();
-    // The controller unfences the broker first; wait until the local metadata shows it too, because clients read that.
+    // Waits until the local metadata also shows this broker as unfenced, because clients get their metadata from the
+    // local copy.
     await metadata.waitFor((image) => isAlive(image, nodeId), UNFENCED_TIMEOUT_MS);
     // Waits until all metadata is applied. Otherwise a log that is not open yet would count as stray.
     while (metadata.isBehind) await metadata.whenCaughtUp();
@@ -501,7 +513,7 @@ export class Broker {
     await Promise.all(flushed);
   }
 
-  /** Registers new advertised listeners. */
+  /** Registers with the controller again, with new advertised listeners. */
   move(endpoints: readonly EndpointImage[]): void {
     this.#lifecycle?.move(endpoints);
   }

@@ -1,4 +1,4 @@
-/** Where clients and other brokers reach a broker. */
+/** Finds the address at which a client or another broker can reach a broker. */
 
 import type { NodeId } from "../core/ids.ts";
 import type { BrokerImage } from "../metadata/image.ts";
@@ -22,7 +22,8 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
   const { listener, local } = context.connection;
   if (id === broker.nodeId) return broker.advertised.get(listener) ?? local;
   const known = broker.metadata.image.brokers.get(id);
-  // A client on a process-local listener reaches other brokers through the inter-broker listener.
+  // If the other broker lacks the client's listener, as with an in-process listener, the client gets that broker's
+  // inter-broker address.
   const isShared = known?.endpoints.some((one) => one.name === listener) === true;
   if (!isShared) return peerAddress(broker, id) ?? local;
   const address = broker.metadata.endpoint(id, listener) ?? local;
@@ -30,8 +31,8 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Whether another broker on this machine is advertised with the host that the client used to reach this broker. This
- * applies only if no advertised name is configured. Clients may be unable to resolve the machine's own name.
+ * Returns true if `other` runs on the same machine as this broker and no advertised address is configured. The client
+ * is then given the host that it used to reach this broker, because it may be unable to resolve the machine's name.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

@@ -60,6 +60,9 @@ export interface BrokerContext {
    * connected to. So containers and forwarded ports work without configuration.
    */
   readonly advertised: ReadonlyMap<string, Address>;
-  /** Runs the checks of this broker's config changes that need this machine. Returns null if the changes are valid. */
+  /**
+   * Validates changes to this broker's configs, as far as the checks must run on this machine. Returns an error
+   * message, or null if the changes are valid.
+   */
   readonly checkConfigs: (settings: ReadonlyMap<string, string>) => Promise<string | null>;
 }

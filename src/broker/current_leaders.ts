@@ -23,11 +23,11 @@ interface NodeEndpoint {
   readonly rack: string | null;
 }
 
-/** The leaders in one response. */
+/** Collects the current partition leaders that one response reports to the client (KIP-951). */
 export class CurrentLeaders {
   readonly #broker: BrokerContext;
   readonly #context: RequestContext;
-  /** Created lazily, because most responses contain no leader. */
+  /** The ids of the leaders named in this response. Created lazily, because most responses name no leader. */
   #told: Set<NodeId> | null = null;
 
   constructor(broker: BrokerContext, context: RequestContext) {
@@ -35,7 +35,10 @@ export class CurrentLeaders {
     this.#context = context;
   }
 
-  /** The leader of a partition that was refused with `errorCode`; undefined for other errors. */
+  /**
+   * Returns the partition's current leader if `errorCode` is NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH. Otherwise
+   * returns undefined.
+   */
   of(
     place: { topic: string; topicId: Uuid | string; index: number },
     errorCode: number,
@@ -51,7 +54,7 @@ export class CurrentLeaders {
     return { leaderId: partition.leader, leaderEpoch: partition.leaderEpoch };
   }
 
-  /** The addresses of these leaders. */
+  /** Returns the addresses of the leaders that this response names. */
   endpoints(): NodeEndpoint[] {
     if (this.#told === null) return [];
     const { brokers } = this.#broker.metadata.image;

@@ -1,13 +1,13 @@
-/** The parts of a broker as one list, which passes every event to each part that handles it. */
+/** Keeps the components of a broker in one list, and dispatches each event to the components that handle it. */
 
 import type { MetadataChange } from "../metadata/change.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { Partition } from "./replica/partition.ts";
 import type { ReplicaEvents } from "./replica/replica_manager.ts";
 
-/** A part handles the events that concern it. */
+/** A component of the broker. It implements only the event handlers that it needs. */
 export interface Part extends Partial<ReplicaEvents> {
-  /** Called when the logs and roles of this image are applied. */
+  /** Called after the logs and the leader and follower roles have been updated for a new metadata image. */
   onMetadata?(change: MetadataChange, image: MetadataImage): void;
   stop?(): void;
 }
@@ -34,8 +34,8 @@ export class Parts implements Required<Part> {
   }
 
   /**
-   * Creates the dispatcher of a replica event. Some events imply others: a partition that is opened late also takes its
-   * role late.
+   * Creates a dispatcher that calls the handlers in `names` on every part. There may be several, because one event can
+   * imply others: a partition that is opened late also gets its role late.
    */
   #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
     return (partition) => {

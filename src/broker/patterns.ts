@@ -5,7 +5,7 @@ import { messageOf } from "../core/errors.ts";
 /** Whether a text matches as a whole. */
 export type Matcher = (text: string) => boolean;
 
-/** A compiled pattern, or why it is invalid. */
+/** Compiles a regular expression. Returns a matcher, or the reason why the pattern is invalid. */
 export async function matcherOf(pattern: string): Promise<Matcher | { readonly problem: string }> {
   const { RE2JS } = await import("re2js");
   try {

@@ -47,8 +47,8 @@ export class Peers {
   }
 
   /**
-   * Drops the connections to brokers whose address or process has changed. Requests on these connections would get no
-   * response. The connections may still look open, because a machine that lost power does not close them.
+   * Closes the connections to brokers that have restarted or changed their address. Such a connection may still look
+   * open, because a machine that loses power does not close it, but requests on it would get no response.
    */
   onBrokers(ids: Iterable<NodeId>): void {
     const { address: addressOf, epoch: epochOf } = this.#parts;

@@ -1,4 +1,4 @@
-/** Producer ids for InitProducerId, taken from blocks that the controller hands out (KIP-730), each id once. */
+/** Provides unique producer ids for InitProducerId. They come from blocks that the controller allocates (KIP-730). */
 
 import { assert } from "../core/assert.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -17,12 +17,15 @@ export class ProducerIds {
     this.#broker = broker;
   }
 
-  /** Whether {@link take} has no id left; call {@link refill} then. */
+  /** Whether the current block of ids is used up, so that {@link refill} must get a new one. */
   get isEmpty(): boolean {
     return this.#next >= this.#end;
   }
 
-  /** A new producer id, or an error code when there is none now. */
+  /**
+   * Returns a new producer id, after requesting a block from the controller if needed. Returns an error code if that
+   * request fails.
+   */
   async next(): Promise<{ readonly producerId: number } | { readonly errorCode: number }> {
     while (this.isEmpty) {
       const errorCode = await this.refill();

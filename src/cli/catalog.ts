@@ -5,7 +5,7 @@ import { manualPages } from "../manual/pages.ts";
 import type { Command } from "./command.ts";
 import type { Group, Leaf } from "./command_tree.ts";
 
-/** A command, which its module exports as `NAMECommand`. */
+/** Declares a command whose module exports it as `<name>Command`, for example `listCommand`. */
 function command<Name extends string>(
   name: Name,
   brief: string,
@@ -14,7 +14,10 @@ function command<Name extends string>(
   return { name, brief, load: async () => (await load())[`${name}Command`] };
 }
 
-/** A command without code of its own: its arguments, flags and columns follow from an operation. */
+/**
+ * Declares a command that is generated from an admin operation. The operation defines its arguments, flags and output
+ * columns.
+ */
 function operation(
   name: string,
   brief: string,

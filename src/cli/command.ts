@@ -12,7 +12,7 @@ type NoFields = Record<never, Parser>;
 export type ValuesOf<F extends Fields> = { readonly [K in keyof F]: InferValue<F[K]> };
 
 interface Explained {
-  /** One or more sentences under the usage line. */
+  /** The description that the help page shows under the usage line. */
   readonly description: Message;
   /** Complete command lines, each with its effect. */
   readonly examples: readonly (readonly [commandLine: string, effect: string])[];
@@ -25,22 +25,25 @@ interface CommandDefinition<Own extends Fields, More extends Fields, Shared exte
   readonly options?: Own;
   /** Options that have a section of their own on the help page. */
   readonly section?: { readonly title: string; readonly options: More };
-  /** The options that it shares with other commands. */
+  /** The options that this command shares with other commands. */
   readonly sharedOptions?: Shared;
-  /** Resolves with the exit code, or with nothing for DONE. Errors are mapped to exit codes in one place (exit.ts). */
+  /**
+   * Runs the command. Resolves with the exit code, or with nothing on success. exit.ts maps thrown errors to exit
+   * codes.
+   */
   run(
     options: ValuesOf<Own> & ValuesOf<More> & ValuesOf<Shared>,
     context: CliContext,
   ): Promise<number | void>;
 }
 
-/** Any command. */
+/** A command of any kind, with the types of its options erased. */
 export interface Command extends Explained {
   readonly parser: Parser;
   run(options: never, context: CliContext): Promise<number | void>;
 }
 
-/** Declares a command; the values that `run` gets follow from its options. */
+/** Declares a command. The types of the values that `run` receives are inferred from the options. */
 export function defineCommand<
   Own extends Fields = NoFields,
   More extends Fields = NoFields,

@@ -9,7 +9,7 @@ interface NodeOfTree {
   readonly brief: string;
 }
 
-/** A command that runs. */
+/** A runnable command: a leaf of the command tree. */
 export interface Leaf extends NodeOfTree {
   load(): Promise<Command>;
 }
@@ -17,7 +17,7 @@ export interface Leaf extends NodeOfTree {
 /** A group of subcommands that is not a command itself, such as `topic`. */
 export interface Group extends NodeOfTree {
   readonly commands: readonly (Leaf | Group)[];
-  /** The pages of the manual, which only the program itself has. */
+  /** The pages of the manual. Only the root group has them. */
   readonly pages?: readonly ManualPage[];
 }
 
@@ -30,7 +30,7 @@ export interface Route {
   readonly rest: readonly string[];
 }
 
-/** Follows the words down the tree as far as they name commands. */
+/** Finds the command or group that the leading `words` of a command line select. */
 export function route(words: readonly string[], from: Group): Route {
   let target: Leaf | Group = from;
   const path = [from.name];

@@ -8,7 +8,7 @@ import { readLine } from "./shared/connection/password.ts";
 
 export const yesFlag = toggle(["-y", "--yes"], message`Delete without asking.`);
 
-/** Throws unless the user agrees to an action such as "delete 3 topics". */
+/** Asks the user to confirm an action such as "delete 3 topics". Throws unless the user agrees. */
 export async function confirm(action: string, context: CliContext): Promise<void> {
   const { stdin } = context.process;
   if (!stdin.isTerminal) throw new UsageError(`no terminal to confirm; add --yes to ${action}`);

@@ -10,7 +10,7 @@ export interface CliContext {
   readonly platform: Platform;
   /** The command, such as "sluice topic create". */
   readonly command: string;
-  /** Whether tables have headers in a pipe too. */
+  /** Whether tables are printed with headers even if the output is a pipe. */
   readonly hasHeads?: boolean;
   /** Whether results are printed as JSON. */
   readonly isJson?: boolean;
@@ -58,7 +58,10 @@ export async function complain(context: CliContext, ...errors: readonly string[]
 // deno-lint-ignore no-control-regex
 const STYLES = /(\x1b\[(?:1|2|22|31|32|33|39)m)/;
 
-/** Lines in which our styles are the only terminal control sequences. */
+/**
+ * Makes control characters in `text` visible. On a terminal, the escape sequences of this program's own styles are
+ * kept.
+ */
 export function printable(text: string, { isTerminal }: OutputStream): string {
   if (!isTerminal) return visibleLines(text);
   return text.split(STYLES).map((part, index) => index % 2 === 0 ? visibleLines(part) : part).join("");

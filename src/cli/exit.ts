@@ -8,12 +8,15 @@ import { BrokenPipeError } from "../platform/process.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { type CliContext, ExitCode, say } from "./context.ts";
 
-/** An error whose message explains it completely. */
+/** An expected failure of a command. Its message is printed for the user, without a stack trace. */
 export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly exitCode: number;
 
-  /** The first line names the error, further lines give advice. Names cannot start a new line. */
+  /**
+   * The first of `lines` states the error, and the others give advice. Control characters are escaped, so that a name
+   * in the text cannot start a new line.
+   */
   constructor(lines: string | readonly string[], exitCode: number = ExitCode.FAILED) {
     super([lines].flat().map(visible).join("\n"));
     this.exitCode = exitCode;
@@ -39,7 +42,7 @@ function described(error: unknown, name: string): { readonly text: string; reado
   if (error instanceof UsageError) {
     return { text: `${lines}\nTry "${name} --help".`, code: ExitCode.WRONG_USAGE };
   }
-  // Escapes control characters, because other errors may contain messages from a broker.
+  // Escapes control characters, because the remaining error types may contain text from a broker.
   const line = visible(lines);
   if (error instanceof DiskError || error instanceof NetworkError || error instanceof DecodeError) {
     return { text: line, code: ExitCode.FAILED };
@@ -66,7 +69,7 @@ const NOT_AUTHORIZED: ReadonlySet<unknown> = new Set([
   ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
 ]);
 
-/** Advice for a user whom a broker rejects. */
+/** Returns advice on granting permissions if the error is an authorization failure; otherwise an empty string. */
 function rightsHint({ code }: Error & { readonly code?: unknown }): string {
   if (!NOT_AUTHORIZED.has(code)) return "";
   return '\nAn administrator can grant permissions with "sluice acl add"; "sluice help security" has examples.';

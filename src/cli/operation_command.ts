@@ -42,7 +42,7 @@ export function commandOf(operation: AnyOperation, examples: Command["examples"]
   });
 }
 
-/** `dryRun` is `dry-run`. */
+/** Converts a camel-case field name to a dashed name: `dryRun` becomes `dry-run`. */
 const dashed = (name: string) => name.replaceAll(/[A-Z]/g, "-$&").toLowerCase();
 
 /** The field `user` becomes `--for`, as in `acl list`, because `--user` is the login flag of every command. */

@@ -1,6 +1,6 @@
 /** Translates words that people know from Kafka's tools, kcat and rpk into the form that our commands accept. */
 
-/** Options that take one value and only have another name here. */
+/** Maps options of other tools to the equivalent Sluice options. Each takes one value, and only the name differs. */
 const RENAMED: Readonly<Record<string, string>> = {
   "--bootstrap-server": "--bootstrap",
   "--bootstrap-servers": "--bootstrap",
@@ -18,7 +18,7 @@ const RENAMED: Readonly<Record<string, string>> = {
   "--override": "--set",
 };
 
-/** Commands of other tools, and words that people try first. */
+/** Maps commands of other tools, and common guesses such as "start", to Sluice commands. */
 const COMMANDS: Readonly<Record<string, string>> = {
   "start": "broker",
   "serve": "broker",
@@ -44,7 +44,7 @@ export function commandLike(word: string): string | null {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : null;
 }
 
-/** Options of other tools whose values are positional arguments here. */
+/** Options of other tools whose values are positional arguments in Sluice. */
 const BARE = new Set(["--topic", "--topics", "-t"]);
 
 /**
@@ -86,7 +86,7 @@ export function translated(words: readonly string[]): string[] | null {
   return isChanged ? [...found, ...keysInLines(lineForm)] : null;
 }
 
-/** The properties by which Kafka's console tools learn that a line has a key. */
+/** The properties of Kafka's console tools that control whether a line includes the key, and its separator. */
 const CONSOLE = new Set(["parse.key", "print.key", "key.separator"]);
 
 function keysInLines(properties: ReadonlyMap<string, string>): string[] {

@@ -13,7 +13,7 @@ export function wantsHelp(words: readonly string[]): boolean {
   return options.includes("--help") || options.includes("-h");
 }
 
-/** The parsed options. Throws {@link UsageError} with the reason. */
+/** Parses the options of a command. Throws {@link UsageError} if they are invalid. */
 export function parseOptions(command: Command, words: readonly string[]): unknown {
   const result = parseSync(command.parser as never, words);
   if (result.success) return result.value;

@@ -18,9 +18,9 @@ import { Connections } from "./connection/connections.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
 import { firstOpen } from "./connection/first_open.ts";
 
-/** The known brokers of an earlier client. */
+/** The cluster id and broker addresses that an earlier client saw. */
 export interface MetBrokers {
-  /** Must be checked, because another cluster may use these addresses now. */
+  /** The expected cluster id. It must be checked, because another cluster may use these addresses now. */
   readonly clusterId: string;
   readonly brokers: readonly Address[];
 }
@@ -40,7 +40,7 @@ export interface ClusterOptions {
   readonly nearestBrokerId?: number;
   readonly clientId: string;
   readonly softwareVersion: string;
-  /** How to log in; null or left out where the brokers require no login. */
+  /** The SASL login; null or omitted if the brokers require none. */
   readonly login?: ClientLogin | null;
   /** How long a request may take, connecting included, in milliseconds. */
   readonly requestTimeoutMs: number;
@@ -53,13 +53,13 @@ export interface TopicMetadata {
   readonly name: string;
   readonly topicId: string;
   readonly isInternal: boolean;
-  /** By partition index. */
+  /** The topic's partitions, ordered by index. */
   readonly partitions: readonly PartitionMetadata[];
 }
 
 export interface PartitionMetadata {
   readonly index: number;
-  /** -1 when there is none. */
+  /** The id of the partition's leader; -1 if it has none. */
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
@@ -71,7 +71,10 @@ export interface PartitionMetadata {
 const LEADERS_WAIT_MS = 2_000;
 /** How long to wait for the automatic creation of a topic, in milliseconds. */
 const CREATION_WAIT_MS = 5_000;
-/** How long the metadata of an unused topic is kept at least: `metadata.max.idle.ms` of Kafka's producer. */
+/**
+ * The minimum time that the metadata of an unused topic stays cached. It matches `metadata.max.idle.ms` of Kafka's
+ * producer.
+ */
 const MAX_IDLE_MS = 300_000;
 
 export class Cluster {
@@ -81,7 +84,7 @@ export class Cluster {
   readonly #topics: RecentMap<string, TopicMetadata>;
   clusterId: string | null = null;
   controllerId = -1;
-  /** Selects the broker that is tried first. */
+  /** A counter that rotates the list of brokers, and so selects the broker that is tried first. */
   #turn = 0;
   #closed = false;
 
@@ -148,8 +151,8 @@ export class Cluster {
   }
 
   /**
-   * Switches to another broker for requests that any broker can handle. Used when the previous broker returned stale
-   * metadata, which stays stale if that broker has lost the controller.
+   * Switches to another broker for requests that any broker can handle. Call it after stale metadata, because a broker
+   * that is cut off from the controller keeps returning stale metadata.
    */
   askAnother(): void {
     this.#turn++;
@@ -166,7 +169,7 @@ export class Cluster {
     return await connection.send(api, request, options);
   }
 
-  /** The connection to a broker, opened on first use and after each loss. */
+  /** Returns the connection to a broker. Opens it on first use, and reopens it after it was lost. */
   connectionTo(brokerId: number): Promise<ClientConnection> {
     const address = this.#brokers.get(brokerId);
     if (address === undefined) {
@@ -206,7 +209,8 @@ export class Cluster {
     const retries = new Retries(this.options, { timeoutMs: connectTimeoutMs });
     while (true) {
       let reason = "no broker is known";
-      // A rejected TLS handshake is final, because the broker would reject the next handshake too.
+      // True if every broker failed with a TLS error. Such a failure is not retried, because the next handshake would
+      // fail too.
       let isFinal: boolean | null = null;
       const onFailure = (address: Address, error: unknown) => {
         if (!isConnectionError(error)) throw error;
@@ -254,7 +258,10 @@ export class Cluster {
     this.#connections.closeAll();
   }
 
-  /** The brokers from the metadata, then the bootstrap addresses. */
+  /**
+   * Returns the addresses to try, in order: the preferred broker, the other brokers from the metadata, then the
+   * bootstrap addresses.
+   */
   #candidates(): Address[] {
     const brokers = [...this.#brokers.values()];
     const asked = brokers.splice(0, this.#turn % Math.max(1, brokers.length));

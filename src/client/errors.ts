@@ -5,7 +5,7 @@ import { type Address, NetworkError } from "../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
 import { meaningOf } from "./refusals.ts";
 
-/** The needed broker, or any broker, is unreachable: exit code 3 of the command line. */
+/** Thrown when a required broker, or every broker, is unreachable. The command line exits with code 3 for it. */
 export class UnreachableError extends Error {
   override readonly name = "UnreachableError";
   /** The unreachable broker; null when no broker answered at all. */
@@ -17,13 +17,15 @@ export class UnreachableError extends Error {
   }
 }
 
-/** A broker refused a request: `code` is Kafka's. */
+/** A broker rejected a request. `code` is the Kafka error code. */
 export class BrokerError extends Error {
   override readonly name = "BrokerError";
   readonly code: number;
   readonly retriable: boolean;
 
-  /** `action` names the attempt, `detail` the reason when more is known than the code says. */
+  /**
+   * `action` describes what was attempted. `detail` is an optional reason that is more specific than the error code.
+   */
   constructor(action: string, code: number, detail?: string | null) {
     const info = errorInfo(code);
     const reason = detail || meaningOf(code);

@@ -12,7 +12,7 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-/** The order of partitions: by topic, then by number. */
+/** Compares partitions for sorting: by topic, then by number. */
 export function comparePlaces(a: TopicPartition, b: TopicPartition): number {
   return compareTexts(a.topic, b.topic) || a.partition - b.partition;
 }
@@ -28,18 +28,20 @@ export interface LeaderCall<Place extends TopicPartition, Result> {
   readonly action: string;
   /** Sends one broker the request for its partitions. The results are in the order of `places`. */
   ask(brokerId: number, places: readonly Place[]): Promise<readonly (LeaderAnswer<Result> | undefined)[]>;
-  /** How long to try, in milliseconds. */
+  /** How long to keep retrying, in milliseconds. */
   readonly timeoutMs?: number;
 }
 
 /**
- * The longest back-off, in milliseconds. With a longer back-off the calls would give up well before `connectTimeoutMs`.
+ * Upper limit of the back-off between attempts, in milliseconds. With a longer back-off, the last attempt would come
+ * well before `connectTimeoutMs` has passed.
  */
 const MAX_BACKOFF_MS = 500;
 
 /**
- * Returns the results for all places, in their order. Throws `BrokerError` if a leader returns a permanent error, or
- * keeps returning errors until the timeout. Throws `UnreachableError` if a leader does not respond before the timeout.
+ * Sends a request to the leaders of the partitions in `places`, and returns the results in the same order. Throws
+ * `BrokerError` for a permanent error, or for errors that last until the timeout. Throws `UnreachableError` if a leader
+ * does not respond before the timeout.
  */
 export async function askLeaders<Place extends TopicPartition, Result>(
   cluster: Cluster,
@@ -119,7 +121,7 @@ async function askLeader<Place extends TopicPartition, Result>(
   return problem;
 }
 
-/** Groups the places by topic, as requests need them, and converts each with `partitionOf`. */
+/** Groups partitions by topic, in the format of requests. `partitionOf` builds the entry of each partition. */
 export function requestTopics<Place extends TopicPartition, Partition>(
   places: readonly Place[],
   partitionOf: (place: Place) => Partition,
@@ -128,7 +130,7 @@ export function requestTopics<Place extends TopicPartition, Partition>(
     .map(([name, group]) => ({ name, partitions: group.map(partitionOf) }));
 }
 
-/** The partitions of each topic, for requests whose field is named `topic`. */
+/** Groups partition numbers by topic, for requests in which the topic field is called `topic` instead of `name`. */
 export function partitionsByTopic(places: readonly TopicPartition[]) {
   return requestTopics(places, ({ partition }) => partition)
     .map(({ name: topic, partitions }) => ({ topic, partitions }));

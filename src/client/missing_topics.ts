@@ -9,10 +9,10 @@ import type { MetadataResponse } from "../protocol/messages/03_metadata.ts";
 const MISSING_LIMIT = 5;
 
 export class MissingTopics {
-  /** How many responses in a row did not have a topic. */
+  /** For each topic, the number of consecutive metadata responses that reported it as unknown. */
   readonly #counts = new Map<string, number>();
 
-  /** Takes the next response, and returns the topics that count as deleted now. */
+  /** Counts the unknown topics in a metadata response. Returns the topics that now count as deleted. */
   update({ topics }: MetadataResponse): string[] {
     const deleted: string[] = [];
     for (const { name, errorCode } of topics) {

@@ -1,4 +1,4 @@
-/** Looks up the offsets of partitions: their ends, and the first record from a time on (ListOffsets). */
+/** Looks up partition offsets with ListOffsets: the start, the end, or the first record at or after a time. */
 
 import type { Long } from "../core/bytes/long.ts";
 import { Retries } from "../platform/time/retries.ts";
@@ -22,10 +22,10 @@ export function isolationLevel(isolation: Isolation): number {
   return isolation === "read_committed" ? 1 : 0;
 }
 
-/** The special times of ListOffsets. */
+/** The special timestamps with which ListOffsets returns the end and the start of a log. */
 export const LATEST = -1;
 export const EARLIEST = -2;
-/** The first offset on the leader's disk (KIP-405). */
+/** The special ListOffsets timestamp for the first offset on the leader's local disk (KIP-405). */
 export const EARLIEST_LOCAL = -4;
 
 export interface OffsetQuery {
@@ -66,8 +66,9 @@ function offsetCall(
 }
 
 /**
- * The offsets of the partitions whose leader responds, by {@link keyOf}. Other partitions are omitted, because a
- * partial result from a broken cluster is still useful. The client must already have the metadata of the topics.
+ * Looks up an offset in each partition, and returns the offsets by {@link keyOf}. Partitions whose leader does not
+ * respond are omitted, because a partial result from a broken cluster is still useful. The topics' metadata must
+ * already be cached.
  */
 export async function reachableOffsets(
   cluster: Cluster,
@@ -77,7 +78,7 @@ export async function reachableOffsets(
 ): Promise<ReadonlyMap<string, number>> {
   const offsets = new Map<string, number>();
   const call = offsetCall(cluster, { timestamp, isolation });
-  /** Resolves with the places that may succeed later. */
+  /** Queries one leader, stores its offsets, and resolves with the partitions that should be retried. */
   const ask = async (leaderId: number, led: readonly TopicPartition[]) => {
     try {
       const answers = await call.ask(leaderId, led);

@@ -6,7 +6,7 @@
 import type { Random } from "../platform/platform.ts";
 import { murmur2 } from "./murmur2.ts";
 
-/** The partition of a key among `count`. */
+/** Returns the partition for a key, in a topic with `count` partitions. */
 export function partitionOfKey(key: Uint8Array, count: number): number {
   return (murmur2(key) & 0x7fffffff) % count;
 }
@@ -18,7 +18,7 @@ export class StickyPartitioner {
   #partition = -1;
   #bytesLeft = 0;
 
-  /** Moves on after `stickyBytes` bytes of records. */
+  /** The partitioner switches to another partition after every `stickyBytes` bytes of records. */
   constructor(random: Random, stickyBytes: number) {
     this.#random = random;
     this.#stickyBytes = stickyBytes;

@@ -1,4 +1,4 @@
-/** Explains the most common errors, for which brokers often send only a number. */
+/** Readable explanations of the most common Kafka error codes, because brokers often send a code without a message. */
 
 import { ErrorCode } from "../protocol/error_codes.ts";
 

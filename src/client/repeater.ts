@@ -1,4 +1,4 @@
-/** Repeats a task, such as a heartbeat: one run at a time, each after the delay that the previous run has chosen. */
+/** Repeats a task, such as a heartbeat. Runs never overlap, and each run chooses the delay before the next one. */
 
 import type { Timer, Timers } from "../platform/platform.ts";
 
@@ -29,7 +29,7 @@ export class Repeater {
     });
   }
 
-  /** Begins no more runs. */
+  /** Stops repeating the task. A run in progress still finishes. */
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

@@ -1,6 +1,6 @@
 /**
- * Queries on the stores of a stream application. Requests and responses are records of one topic, which all instances
- * follow. So instances need no port, and the permissions of that topic decide who may query.
+ * Queries the state stores of a stream application. Requests and responses are records in one topic, which all
+ * instances read. So instances need no open port, and the ACLs of that topic decide who may query.
  */
 
 import { encodeUtf8, textOf } from "../core/bytes/bytes.ts";
@@ -18,10 +18,10 @@ export const MAX_QUERY_ROWS = 10_000;
 /** How long to wait for the missing responses before resending the request, in milliseconds. */
 const ASK_AGAIN_MS = 1_000;
 
-/** Keys are given as text: unchanged for stores with text keys, and as JSON for other stores. */
+/** A query on one state store. Keys are given as plain text for stores with text keys, and as JSON for other stores. */
 export interface StoreQuery {
   readonly store: string;
-  /** One key; otherwise all keys from `from` to `to`, both included. */
+  /** The single key to look up. If it is not set, the query covers the keys from `from` to `to`, inclusive. */
   readonly key?: string | undefined;
   readonly from?: string | undefined;
   readonly to?: string | undefined;
@@ -32,18 +32,18 @@ export interface StoreQuery {
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
   readonly limit: number;
-  /** Whether keys and values are written with their types, as in stores, instead of as JSON. */
+  /** Whether keys and values use the stores' own text format, which preserves their types, instead of JSON. */
   readonly isTyped?: boolean;
 }
 
 export interface FoundRow {
-  /** As text: JSON unless the query `isTyped`. */
+  /** The row's key as text: JSON, or the stores' typed format if the query has `isTyped`. */
   readonly key: string;
   readonly value: string;
   readonly timestamp: number;
   readonly start?: number;
   readonly end?: number;
-  /** Rows of all tasks are merged in this order. */
+  /** The sort key by which the rows of all tasks are merged. */
   readonly order: string;
 }
 
@@ -69,7 +69,10 @@ export class QueryError extends Error {
   }
 }
 
-/** The query topic of an application, read from its end. It needs its own client, because it uses long polls. */
+/**
+ * Sends and receives messages on an application's query topic, starting at its end. It needs its own client, because it
+ * uses long polls.
+ */
 export class QueryChannel {
   readonly #cluster: Cluster;
   readonly #topic: string;
@@ -87,7 +90,7 @@ export class QueryChannel {
     this.#offset = offset;
   }
 
-  /** The key is `request/ID` or `response/ID`. */
+  /** Writes a query or a response to the topic. `key` is `request/ID` or `response/ID`. */
   async send(key: string, message: StoreQuery | QueryResponse): Promise<void> {
     const producer = new Producer(this.#cluster, {
       acks: 1,
@@ -183,7 +186,9 @@ function unavailable(applicationId: string, { missing, timeoutMs }: { missing: n
   );
 }
 
-/** A row as JSON. Its key and value keep their original text, so that large integers keep their digits. */
+/**
+ * Formats a row as JSON. Its key and value are copied as text without parsing, so that large integers lose no digits.
+ */
 export function jsonOfRow({ key, value, order: _, ...rest }: PlacedRow): string {
   return `{"key":${key},"value":${value},${JSON.stringify(rest).slice(1)}`;
 }

@@ -17,10 +17,10 @@ import {
 import { resolveTopicConfig } from "./topic_config.ts";
 import { parseValue } from "./values.ts";
 
-/** The source of a static value; "node" for one that the node determined itself. */
+/** The source of a static config value. "node" means that the node determined the value itself. */
 export type StaticOrigin = "flag" | "environment" | "file" | "program" | "node";
 
-/** A value set before the start. `text` is in Kafka's plain form. */
+/** A config value that is set before the node starts. `text` is in Kafka's plain form, without units such as `7d`. */
 export interface StaticSetting {
   readonly text: string;
   readonly origin: StaticOrigin;
@@ -42,7 +42,10 @@ export class BrokerConfig {
   readonly statics: StaticSettings;
   /** Whether this node starts as its own quorum, because no other nodes are configured. */
   readonly isSingleNode: boolean;
-  /** Whether the cluster has no other node. The value comes from the settings at first, and from the metadata later. */
+  /**
+   * Whether this is the cluster's only node. The value first comes from the static configs, and later from the
+   * metadata.
+   */
   #isAlone: boolean;
   #clusterDefaults = none;
   #overrides = none;
@@ -60,7 +63,7 @@ export class BrokerConfig {
     this.#values = this.#resolve();
   }
 
-  /** A config from plain Kafka values, for tests and the simulator. Throws for an invalid value. */
+  /** Creates a config from plain Kafka values, for tests and the simulator. Throws for an invalid value. */
   static of(settings: Readonly<Partial<Record<BrokerConfigName, string | number | boolean>>>): BrokerConfig {
     const statics = new Map<string, StaticSetting>();
     for (const [name, value] of Object.entries(settings)) {
@@ -109,7 +112,7 @@ export class BrokerConfig {
     this.#refresh(ofListeners);
   }
 
-  /** A copy with other settings for this broker. */
+  /** Returns a copy of this config in which `settings` replace this broker's dynamic settings. */
   withOverrides(settings: Overrides): BrokerConfig {
     const other = new BrokerConfig(this.statics);
     other.setAlone(this.#isAlone);
@@ -118,7 +121,10 @@ export class BrokerConfig {
     return other;
   }
 
-  /** Sets whether this is the only node in the metadata. Some defaults depend on this, and all nodes agree on it. */
+  /**
+   * Sets whether the metadata lists only one node. Some defaults depend on this; taking it from the metadata gives all
+   * nodes the same defaults.
+   */
   setAlone(isAlone: boolean): void {
     if (this.#isAlone === isAlone) return;
     this.#isAlone = isAlone;
@@ -137,7 +143,7 @@ export class BrokerConfig {
    */
   topic(overrides: Overrides = none): TopicConfig {
     if (overrides.size > 0) return resolveTopicConfig(this.#values, overrides);
-    // Most topics have no own settings, and share one object.
+    // Topics without their own settings, which are most topics, share one cached config object.
     if (this.#plainTopic?.of !== this.#values) {
       this.#plainTopic = { of: this.#values, config: resolveTopicConfig(this.#values, none) };
     }
@@ -150,7 +156,10 @@ export class BrokerConfig {
     return this.#isAlone && definition.singleNode !== undefined ? definition.singleNode : definition.fallback;
   }
 
-  /** `ofListeners` are the configs that have changed for single listeners. */
+  /**
+   * Resolves all values again, and notifies subscribers of the changed ones. `ofListeners` names configs that changed
+   * only for a single network listener.
+   */
   #refresh(ofListeners: ReadonlySet<string> = new Set()): void {
     const before = this.#values;
     this.#values = this.#resolve();

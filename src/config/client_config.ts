@@ -67,10 +67,10 @@ export function isSecretConfig(name: string): boolean {
 }
 
 export class ClientConfig {
-  /** Whether a callback handler of Amazon's library for MSK is named. */
+  /** Whether the settings name a callback handler class from Amazon's MSK IAM library. */
   #hasMskHandler = false;
   readonly #settings = new Map<string, string>();
-  /** Names that are not in the table: producer and consumer configs in a shared file. */
+  /** The given config names that this client does not use, such as producer and consumer configs in a shared file. */
   readonly unused: string[] = [];
 
   /**

@@ -43,23 +43,23 @@ export interface RowOptions {
   readonly choices?: readonly string[];
   /** Whether `choices` are case-insensitive. */
   readonly anyCase?: boolean;
-  /** A further check: the error for a value, or null. */
+  /** An additional check of the value. Returns an error message, or null. */
   readonly rule?: (value: ConfigValue) => string | null;
-  /** Only for broker configs; read-only when left out. */
+  /** How a broker config can be changed at runtime. Default: read-only. */
   readonly update?: UpdateMode;
   /** The unit, when the suffix of the name does not imply it. */
   readonly unit?: Unit;
-  /** Whether the config has an effect. Otherwise it is only kept and shown. */
+  /** Whether the config has an effect in Sluice. If not, its value is only stored and shown. */
   readonly acts?: true;
   /** Kept out of DescribeConfigs and documentation unless it is set, as Kafka does with its internal configs. */
   readonly internal?: true;
-  /** Not one of Kafka's configs. */
+  /** Marks a config that Sluice has but Apache Kafka does not. */
   readonly own?: true;
   /** The default on a node that forms a quorum alone, if it differs from the normal default. */
   readonly singleNode?: ConfigValue;
   /** How and why Sluice differs from Kafka here, in one sentence. */
   readonly differs?: string;
-  /** Kafka's default in text form where Sluice's differs; null when Kafka has none. */
+  /** Kafka's default as text, set only if it differs from Sluice's default. Null means that Kafka has no default. */
   readonly kafkaDefault?: string | null;
   /** For a topic or group config: the broker config that gives its default. */
   readonly broker?: string;
@@ -68,7 +68,7 @@ export interface RowOptions {
 /** One row of the table. `Value` is the type of the parsed value and exists for the compiler only. */
 export interface Definition<Value extends ConfigValue = ConfigValue> extends RowOptions {
   readonly type: ConfigType;
-  /** One sentence. */
+  /** The description of the config, in one sentence. */
   readonly doc: string;
   readonly fallback: Value;
 }
@@ -91,7 +91,7 @@ export function boolean(doc: string, fallback: boolean, options: RowOptions = {}
   return row("boolean", doc, fallback, options);
 }
 
-/** A whole number of 32 bits. */
+/** Defines a 32-bit integer config. */
 export function int<Value extends number | null>(
   doc: string,
   fallback: Value,
@@ -100,7 +100,7 @@ export function int<Value extends number | null>(
   return row<Widened<Value, number>>("int", doc, fallback as Widened<Value, number>, options);
 }
 
-/** A whole number of 16 bits. */
+/** Defines a 16-bit integer config. */
 export function short(doc: string, fallback: number, options: RowOptions = {}): Definition<number> {
   return row("short", doc, fallback, options);
 }
@@ -126,7 +126,7 @@ export function text<Value extends string | null>(
   return row<Widened<Value, string>>("string", doc, fallback as Widened<Value, string>, options);
 }
 
-/** A text from a fixed set of choices. */
+/** Defines a string config with a fixed set of allowed values. */
 export function choice<const Choice extends string>(
   doc: string,
   fallback: Choice,
@@ -135,7 +135,7 @@ export function choice<const Choice extends string>(
   return row<Choice>("string", doc, fallback, options);
 }
 
-/** Texts separated by commas. */
+/** Defines a config whose value is a comma-separated list. */
 export function list<Value extends readonly string[] | null>(
   doc: string,
   fallback: Value,
@@ -149,7 +149,7 @@ export function list<Value extends readonly string[] | null>(
   );
 }
 
-/** The name of a Java class: kept and shown, never run. */
+/** Defines a config that names a Java class. Sluice stores and shows the value, but never runs the class. */
 export function javaClass(
   doc: string,
   fallback: string | null,
@@ -158,7 +158,7 @@ export function javaClass(
   return row("class", doc, fallback, options);
 }
 
-/** A text that is never shown. */
+/** Defines a sensitive config, whose value is never shown. */
 export function secret(doc: string, options: RowOptions = {}): Definition<string | null> {
   return row<string | null>("password", doc, null, options);
 }

@@ -1,4 +1,4 @@
-/** Help and documentation of configs, from the table. */
+/** Generates the reference documentation of configs from the config table. */
 
 import { type Definition, LONG_MAX, unitOf } from "./definition.ts";
 import { brokerAreas, groupTable, type Table, topicTable } from "./table.ts";
@@ -7,10 +7,7 @@ import { formatValue } from "./values.ts";
 const durations = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1000]] as const;
 const sizes = [["GiB", 1024 ** 3], ["MiB", 1024 ** 2], ["KiB", 1024]] as const;
 
-/**
- * Formats a number in the largest unit that divides it evenly. Returns null if the result is not shorter than the plain
- * number.
- */
+/** Formats a number in the largest unit that divides it evenly, such as `7d`. Returns null if no unit does. */
 function inWords(value: number, units: readonly (readonly [string, number])[]): string | null {
   for (const [suffix, size] of units) {
     if (value >= size && value % size === 0) return `${value / size}${suffix}`;

@@ -44,10 +44,10 @@ const streamTable = {
 
 type Name = keyof typeof streamTable;
 
-/** The configs that are set. */
+/** The stream configs that the user has set, by name. */
 export type StreamConfig = { readonly [N in Name]?: NonNullable<ValueOf<(typeof streamTable)[N]>> };
 
-/** Kafka Streams takes the configs of its clients with a prefix, too. */
+/** Removes a client prefix such as `producer.`, which Kafka Streams allows on config names. */
 const bareName = (name: string) => name.replace(/^(producer|consumer|main\.consumer)\./, "");
 
 export function isStreamConfig(name: string): boolean {

@@ -1,9 +1,9 @@
 /** Finds the known name that is most similar to a misspelled one. */
 
 /**
- * The edit distance between `a` and `b`: how many letters must be changed, added, removed or swapped with a neighbour,
- * capped at `limit`. Computes only distances that can stay below the limit, so that very different names cost almost
- * nothing.
+ * Returns the edit distance between `a` and `b`, capped at `limit`: the number of letters to change, add, remove or
+ * swap with a neighbour. It skips work that cannot give a result below the limit, so very different names are cheap to
+ * compare.
  */
 export function editDistance(a: string, b: string, limit = Infinity): number {
   if (Math.abs(a.length - b.length) >= limit) return limit;
@@ -22,7 +22,8 @@ export function editDistance(a: string, b: string, limit = Infinity): number {
       row[j] = best;
       least = Math.min(least, best);
     }
-    // Stops only above the limit, not at it, because a swap may still start from the previous row.
+    // Gives up early once the whole row is above the limit. A row exactly at the limit is not enough, because a swap
+    // can still use the row before it.
     if (least > limit) return limit;
     beforeLast = last;
     last = row;
@@ -31,8 +32,8 @@ export function editDistance(a: string, b: string, limit = Infinity): number {
 }
 
 /**
- * The known name nearest to `name`, or null when none is similar: at most `maxDistance` letters may differ, by
- * default a quarter of them.
+ * Returns the known name that is most similar to `name`, or null if none is within `maxDistance` edits. By default that
+ * is a quarter of the name's length, and at least 2.
  */
 export function nearest(
   name: string,

@@ -24,7 +24,7 @@ export type BrokerValues = {
 /** The values of all configs of one topic, under Kafka's names. */
 export type TopicConfig = { readonly [Name in TopicConfigName]: ValueOf<(typeof topicTable)[Name]> };
 
-/** Any part of the table, when the names are not known beforehand. */
+/** A table of config definitions by name, for code that does not know the names at compile time. */
 export type Table = Readonly<Record<string, Definition>>;
 
 /**
@@ -50,7 +50,7 @@ export function synonymsOf(name: BrokerConfigName): readonly BrokerConfigName[] 
   return synonyms.get(name) ?? [name];
 }
 
-/** The row of a name in a part of the table. */
+/** Returns the definition of a config in `table`; undefined if the name is unknown. */
 export function definitionIn(table: Table, name: string): Definition | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined;
 }

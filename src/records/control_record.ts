@@ -1,9 +1,12 @@
-/** Control records: transaction markers and KRaft's own, told apart by their key (version int16, type int16). */
+/**
+ * Control records: transaction markers and KRaft control records. The key (version int16, type int16) identifies the
+ * type.
+ */
 
 import { ByteReader, ByteWriter } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 
-/** The types at the index of their ids in the key (KIP-98, KIP-595, KIP-630, KIP-853). */
+/** The control record types. The array index is the type id in the record key (KIP-98, KIP-595, KIP-630, KIP-853). */
 export const controlRecordTypes = [
   "Abort",
   "Commit",
@@ -17,7 +20,7 @@ export type ControlRecordType = (typeof controlRecordTypes)[number];
 
 export interface ControlRecordKey {
   readonly version: number;
-  /** Undefined for types newer than this program, which readers skip. */
+  /** The record type; undefined for a type that this program does not know. Readers skip such records. */
   readonly type: ControlRecordType | undefined;
 }
 
@@ -46,7 +49,7 @@ export function endTxnMarkerValue(coordinatorEpoch: number): Uint8Array {
   return writer.toBytes();
 }
 
-/** The coordinator epoch in the value of a transaction marker. Throws {@link DecodeError}. */
+/** Reads the coordinator epoch from the value of a transaction marker. Throws {@link DecodeError}. */
 export function readEndTxnMarker(value: Uint8Array | null): number {
   const reader = new ByteReader(value ?? new Uint8Array(0));
   reader.readInt16();

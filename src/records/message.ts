@@ -19,10 +19,10 @@ const ATTRIBUTES_AT = 17;
 const TIMESTAMP_AT = 18;
 const COMPRESSION_MASK = 0x07;
 const LZ4 = 3;
-/** Compression, and in magic 1 the type of the timestamp. */
+/** The valid attribute bits, indexed by magic: the compression type, and in magic 1 also the timestamp type. */
 const ATTRIBUTE_MASKS = [COMPRESSION_MASK, 0x0f];
 
-/** Where the length of the key is. */
+/** Returns the position of the key length field within a message. */
 function messageBodyAt(magic: number): number {
   return magic === 0 ? TIMESTAMP_AT : TIMESTAMP_AT + 8;
 }
@@ -32,17 +32,19 @@ export function minMessageLength(magic: number): number {
   return messageBodyAt(magic) + 8 - MESSAGE_CRC_AT;
 }
 
-/** The attributes that are defined for the magic of the message at `at`. */
+/** Returns the attributes of the message at `at`, without the bits that its magic does not define. */
 export function messageAttributes(bytes: Uint8Array, at: number): number {
   return bytes[at + ATTRIBUTES_AT]! & ATTRIBUTE_MASKS[bytes[at + MAGIC_AT]!]!;
 }
 
-/** Milliseconds since 1970; -1 in magic 0, which has no timestamps. */
+/** Returns the timestamp of the message at `at` in Unix milliseconds, or -1 for magic 0, which has no timestamps. */
 export function messageTimestamp(bytes: Uint8Array, at: number): Long {
   return bytes[at + MAGIC_AT] === 0 ? -1 : new ByteReader(bytes, at + TIMESTAMP_AT).readLong();
 }
 
-/** Views of key and value of a whole message. Throws {@link DecodeError} when they do not fit it. */
+/**
+ * Returns views of the key and the value of `message`. Throws {@link DecodeError} if they extend beyond the message.
+ */
 export function keyAndValue(
   message: Uint8Array,
 ): { readonly key: Uint8Array | null; readonly value: Uint8Array | null } {
@@ -50,7 +52,10 @@ export function keyAndValue(
   return { key: reader.readNullableBytes(), value: reader.readNullableBytes() };
 }
 
-/** The compressed messages that a wrapper holds. Throws {@link DecodeError} when it holds none. */
+/**
+ * Returns the compressed inner messages of a wrapper message. Throws {@link DecodeError} if the wrapper's value is
+ * null.
+ */
 export function wrappedMessages(wrapper: Uint8Array): Uint8Array {
   const { value } = keyAndValue(wrapper);
   if (value === null) throw new DecodeError("read messages: the compressed wrapper message has a null value");

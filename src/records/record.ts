@@ -24,7 +24,7 @@ export interface KafkaRecord {
   readonly headers: readonly RecordHeader[];
 }
 
-/** The most bytes that the records of one batch may take decompressed, unless the caller says otherwise. */
+/** The default limit for the decompressed size of the records of one batch. */
 export const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
 
 /**
@@ -34,7 +34,7 @@ export const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
 const MIN_RECORD_BYTES = 7;
 const NO_HEADERS: readonly RecordHeader[] = [];
 
-/** How the records of a batch are compressed. Throws {@link DecodeError} when the attributes name no known type. */
+/** Returns the compression type of a batch. Throws {@link DecodeError} if the type is unknown. */
 export function compressionOf({ compressionId, baseOffset }: BatchView): CompressionName {
   const name = compressionName(compressionId);
   if (name !== undefined) return name;
@@ -42,7 +42,7 @@ export function compressionOf({ compressionId, baseOffset }: BatchView): Compres
 }
 
 export interface RecordsOptions {
-  /** The most bytes the records may take decompressed: {@link MAX_DECOMPRESSED_BYTES} by default. */
+  /** The limit for the decompressed size of the records. Defaults to {@link MAX_DECOMPRESSED_BYTES}. */
   readonly maxBytes?: number;
   /** The decompressed records, if the caller already has them. */
   readonly payload?: Uint8Array;
@@ -61,8 +61,8 @@ export class RecordCursor {
   /** The decompressed records. */
   readonly payload: Uint8Array;
   /**
-   * The position of the current record's key length in {@link payload}. The rest of the record is independent of its
-   * batch.
+   * The position of the current record's key length in {@link payload}. From here on, the record has no deltas, so its
+   * bytes can be copied to another batch.
    */
   bodyAt = 0;
   /** Where in {@link payload} the current record ends. */
@@ -157,7 +157,10 @@ export class RecordCursor {
     return this.#keyLength >= 0;
   }
 
-  /** Where in {@link payload} the key begins, which saves the view of {@link key}. */
+  /**
+   * The start position of the key in {@link payload}. Lets callers read the key without allocating the {@link key}
+   * view.
+   */
   get keyAt(): number {
     return this.#keyAt;
   }
@@ -183,7 +186,10 @@ export class RecordCursor {
     return headers;
   }
 
-  /** A view of the value of the last header with this name, without decoding the others; null without one. */
+  /**
+   * Returns a view of the value of the last header called `name`, or null if there is none. Does not decode the other
+   * headers.
+   */
   lastHeader(name: Uint8Array): Uint8Array | null {
     const { payload } = this;
     const reader = this.#reader;
@@ -209,7 +215,7 @@ export class RecordCursor {
     return { offset, timestamp, key, value, headers };
   }
 
-  /** A length of -1 (null) or more. */
+  /** Reads the length of a nullable field, where -1 means null. Throws for a smaller value. */
   #nullableLength(): number {
     const length = this.#reader.readVarint();
     if (length < -1) this.#fail(`invalid length ${length}`);

@@ -7,7 +7,7 @@ import { DecodeError } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
 import { VarintReader } from "./varint_reader.ts";
 
-/** Nearly all varints take one or two bytes and are below this. */
+/** The smallest value that does not fit in a two-byte varint. Nearly all varints of records are smaller. */
 const TWO_BYTES = 1 << 14;
 
 /** A validated record. */
@@ -23,7 +23,7 @@ export interface PassedRecord {
   readonly sizeBytes: number;
 }
 
-/** The result of a validation. One instance serves all batches. */
+/** Validates the records of a batch and holds the results. One instance is reused for all batches. */
 export class RecordWalk {
   /** The smallest of the timestamp deltas; 0 when there are no records. */
   minTimestampDelta: Long = 0;
@@ -34,11 +34,11 @@ export class RecordWalk {
   /** Whether each record has a key. */
   hasKeys = true;
 
-  /** Where the next record begins, and how many were passed. */
+  /** The position of the next record, and the number of records validated so far. */
   #at = 0;
   #passed = 0;
 
-  /** Starts at `from`; {@link pass} continues. */
+  /** Resets the state for a new batch whose records start at `from`. Call {@link pass} next. */
   begin(from: number): void {
     this.#at = from;
     this.#passed = 0;
@@ -48,8 +48,8 @@ export class RecordWalk {
   }
 
   /**
-   * Continues until `count` records are validated; false when one is malformed. Throws {@link DecodeError} when a
-   * number is too long.
+   * Validates records until `count` records are done in total. Returns false if a record is malformed. Throws
+   * {@link DecodeError} if a varint is too long.
    */
   pass(payload: Uint8Array, count: number): boolean {
     let least = this.minTimestampDelta;
@@ -99,14 +99,17 @@ export class RecordWalk {
     return at <= payload.length;
   }
 
-  /** Whether the validated records fill `payload`. */
+  /** Finishes the validation. Returns whether the validated records fill `payload` exactly. */
   end(payload: Uint8Array): boolean {
     if (this.#passed === 0) this.minTimestampDelta = this.maxTimestampDelta = 0;
     return this.#at === payload.length;
   }
 }
 
-/** The `count` records of a payload, one by one. Throws {@link DecodeError} where {@link RecordWalk} returns false. */
+/**
+ * Yields the `count` records of a payload. Throws {@link DecodeError} for the malformed payloads that
+ * {@link RecordWalk} rejects.
+ */
 export function* eachRecord(payload: Uint8Array, count: number): Generator<PassedRecord> {
   let at = 0;
   for (let index = 0; index < count; index++) {
@@ -120,7 +123,10 @@ export function* eachRecord(payload: Uint8Array, count: number): Generator<Passe
   }
 }
 
-/** Moves past a record of any form; null when it is malformed. */
+/**
+ * Validates the record at `at` without the fast path's assumptions, and returns its deltas and positions. Returns null
+ * if it is malformed.
+ */
 function passRecord(
   payload: Uint8Array,
   at: number,

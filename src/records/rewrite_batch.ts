@@ -24,7 +24,10 @@ export function rewriteBatch(
   return builder.build();
 }
 
-/** A copy of `batch` whose decompressed `payload` is compressed with another codec. Does not read the records. */
+/**
+ * Returns a copy of `batch`, compressed with another codec. `payload` is the decompressed payload of `batch`. Does not
+ * parse the records.
+ */
 export function recompressBatch(
   batch: BatchView,
   payload: Uint8Array,
@@ -33,7 +36,7 @@ export function recompressBatch(
   return withPayload(batch, compress(codec.compression, payload, codec.compressionLevel), codec.compression);
 }
 
-/** A copy of `batch` with records that are already compressed. */
+/** Returns a batch with the header of `batch` and with `compressed` as its payload. */
 export function withPayload(
   batch: BatchView,
   compressed: Uint8Array,

@@ -4,7 +4,10 @@ import { ByteReader } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
 
-/** A position in bytes. Nearly all varints of records take one or two bytes, and these use a fast path. */
+/**
+ * A cursor that reads varints from a byte array. It has a fast path for varints of one or two bytes, which are nearly
+ * all varints in records.
+ */
 export class VarintReader {
   readonly bytes: Uint8Array;
   position = 0;

@@ -2,7 +2,7 @@
 
 export class RegistryError extends Error {
   override readonly name = "RegistryError";
-  /** Its first three digits are the HTTP status. */
+  /** The error code. Its first three digits are the HTTP status. */
   readonly code: number;
 
   constructor(code: number, message: string) {
@@ -11,16 +11,16 @@ export class RegistryError extends Error {
   }
 }
 
-/** The code of a schema that cannot be parsed. */
+/** The error code for a schema that cannot be parsed. */
 export const INVALID_SCHEMA = 42201;
 
-/** A version as messages show it. */
+/** A version or id as it appears in error messages. */
 type Shown = number | string;
 
 export const refusals = {
   noSubject: (subject: string): RegistryError => new RegistryError(40401, `Subject '${subject}' not found.`),
   noVersion: (version: Shown): RegistryError => new RegistryError(40402, `Version ${version} not found.`),
-  /** For a version that is missing, perhaps with its whole subject. */
+  /** The error for a missing version: "version not found" if the subject exists, otherwise "subject not found". */
   noVersionOf: (subject: string, version: number | "latest", hasSubject: boolean) =>
     hasSubject ? refusals.noVersion(version === "latest" ? -1 : version) : refusals.noSubject(subject),
   noSchema: (id?: Shown) =>

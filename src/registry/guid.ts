@@ -6,8 +6,8 @@ import { listsOf } from "./changes/data_contract.ts";
 import type { Metadata, RuleSet, StoredSchema } from "./records.ts";
 
 /**
- * An identifier that is equal in all registries: the MD5 of a schema's content, as a UUID. A schema from another
- * registry keeps its original GUID, because data may refer to it.
+ * Returns the GUID of a schema: the MD5 of its content as a UUID, which is the same in all registries. An imported
+ * schema keeps its original GUID, because data may refer to it.
  */
 export function guidOf(schema: StoredSchema): string {
   return schema.guid ?? hashOf(schema, { isFormer: false });
@@ -21,7 +21,10 @@ export function guidsOf(schema: StoredSchema): string[] {
     : [guidOf(schema), hashOf(schema, { isFormer: true })];
 }
 
-/** Confluent's registry hashes versions as four bytes, and maps in the order of their keys. */
+/**
+ * Computes a GUID as Confluent's registry does: version numbers are hashed as four bytes, and maps are sorted by key.
+ * `isFormer` selects the hash of Sluice 0.1.0 instead.
+ */
 function hashOf(
   { schema, references, metadata, ruleSet }: StoredSchema,
   { isFormer }: { readonly isFormer: boolean },

@@ -10,16 +10,16 @@ import { Registry } from "./registry.ts";
 import { SchemasTopic } from "./topic.ts";
 
 export interface RegistryPlace {
-  /** A new client, which the caller must close. */
+  /** Creates a Kafka client, which the caller must close. */
   readonly newClient: () => Cluster;
   readonly platform: Pick<Platform, "clock" | "timers" | "random" | "startHelper">;
   readonly logger: Logger;
   readonly config: BrokerConfig;
-  /** How many replicas the schemas topic can have. */
+  /** Returns the maximum possible replication factor of the schemas topic. */
   readonly replicaPlaces: () => number;
 }
 
-/** Nothing is read or connected to before the first request. */
+/** Creates the registry. It connects to the cluster and reads its topic only on the first request. */
 export function openRegistry(
   { newClient, platform, logger, config, replicaPlaces }: RegistryPlace,
 ): Registry {

@@ -1,4 +1,4 @@
-/** Prepares schemas for the fence. Each schema is bundled with all schemas that it refers to. */
+/** Prepares schemas for parsing in a helper process. Each schema is bundled with all schemas that it refers to. */
 
 import { RecentMap } from "../core/collections/recent_map.ts";
 import type { Clock } from "../platform/platform.ts";
@@ -16,7 +16,7 @@ const MAX_REFERENCED_LENGTH = 8_388_608;
 /** How long an unused parsed schema stays in memory, in milliseconds. */
 const MAX_IDLE_MS = 300_000;
 
-/** The dependencies for parsing. */
+/** The fields of a stored schema that are needed to parse it. */
 export type SchemaText = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;
 
 export class ParsedSchemas {
@@ -28,7 +28,10 @@ export class ParsedSchemas {
     this.#parsed = new RecentMap(MAX_IDLE_MS, () => clock.monotonicMs());
   }
 
-  /** Prepares a stored schema. A schema imported from another registry may turn out to be unusable. */
+  /**
+   * Returns the cached `FencedSchema` for a stored schema, or creates it. Parsing may still fail later, if the schema
+   * was imported from another registry.
+   */
   stored(schema: StoredSchema, state: RegistryState): FencedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");
     // Failures are not cached, because a missing reference may still be registered later.
@@ -55,7 +58,10 @@ export class ParsedSchemas {
   }
 }
 
-/** Awaits `work` and converts a `SchemaError` into a `RegistryError`. The error includes `text`, if given. */
+/**
+ * Awaits `work` and converts a `SchemaError` into a `RegistryError`. If `text` is given, the message names its schema
+ * type and subject.
+ */
 export async function refusing<T>(work: Promise<T>, text?: SchemaText): Promise<T> {
   try {
     return await work;
@@ -65,14 +71,14 @@ export async function refusing<T>(work: Promise<T>, text?: SchemaText): Promise<
   }
 }
 
-/** The error for a refused schema. */
+/** Builds the "Invalid schema" error, with the schema's type and subject. */
 export function unusable({ schemaType, subject }: SchemaText, details: string): RegistryError {
   return refusals.invalidSchema(
     `Invalid schema of type ${schemaType} for subject "${subject}", details: ${details}`,
   );
 }
 
-/** Collects the texts that a schema refers to. */
+/** Collects the texts of all schemas that a schema refers to, directly or indirectly. */
 class References {
   readonly #state: RegistryState;
   readonly #deleted: "with" | "without";

@@ -7,9 +7,9 @@ import { decodeUtf8, encodeUtf8 } from "../core/bytes/bytes.ts";
 import { isFields } from "../core/text/exact_json.ts";
 import type { SchemaType } from "../schemas/schema.ts";
 
-/** Another schema that a schema uses. */
+/** A reference from one schema to another. */
 export interface SchemaReference {
-  /** The name in the schema. */
+  /** The name under which the referring schema uses this reference. */
   readonly name: string;
   readonly subject: string;
   readonly version: number;
@@ -43,7 +43,7 @@ export interface Rule {
 export interface StoredSchema {
   readonly subject: string;
   readonly version: number;
-  /** The same for all subjects of a context that have this schema. */
+  /** The schema id. Identical schemas have the same id in all subjects of a context. */
   readonly id: number;
   readonly schemaType: SchemaType;
   readonly references: readonly SchemaReference[];
@@ -52,15 +52,15 @@ export interface StoredSchema {
   readonly schema: string;
   /** Whether it was soft-deleted, which can be undone. */
   readonly deleted: boolean;
-  /** The GUID that another registry gave it. */
+  /** The GUID assigned by another registry, if the schema was imported. */
   readonly guid?: string;
   /** The fields of the record that Sluice does not know. They are preserved when the record is written again. */
   readonly others?: object;
-  /** When its record was written, in milliseconds. It is not in the record itself. */
+  /** The timestamp of this version's Kafka record, in milliseconds. It is not part of the record's JSON value. */
   readonly writtenMs?: number;
 }
 
-/** The mode of a subject, a context or the whole registry. */
+/** The possible modes of a subject, a context or the whole registry. */
 export const MODES = ["READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT", "FORWARD"] as const;
 
 /** The settings of a subject, a context, or the whole registry. */
@@ -69,7 +69,7 @@ export interface RegistryConfig {
   readonly normalize?: boolean;
   readonly validateFields?: boolean;
   readonly validateNewSchemas?: boolean;
-  /** These two settings are stored only for the clients that read them. */
+  /** `validateRules` and `aliasForDeks` have no effect in Sluice. They are only stored and returned to clients. */
   readonly validateRules?: boolean;
   readonly aliasForDeks?: string;
   readonly alias?: string;
@@ -108,14 +108,14 @@ export type RegistryRecord =
    */
   | { readonly type: "NOOP"; readonly value: { readonly maxIds: Readonly<Record<string, number>> } | null };
 
-/** A record of a schema that cannot be served. Its id is still never given to another schema. */
+/** A schema record that is malformed and cannot be served. Its id stays reserved, so that no other schema gets it. */
 export interface UnreadableRecord {
   readonly type: "UNREADABLE";
   readonly subject: string;
   readonly id: number | null;
 }
 
-/** A record as bytes. */
+/** The serialized key and value of a registry record. */
 export interface EncodedRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
@@ -125,12 +125,15 @@ const TENANT = "default";
 
 const json = (value: unknown) => encodeUtf8(JSON.stringify(value));
 
-/** The fields of a record, in this order. */
+/**
+ * Serializes a registry record to JSON keys and values. The order of the key's fields must not change, because
+ * compaction compares keys as bytes.
+ */
 export function encodeRecord(record: RegistryRecord): EncodedRecord[] {
   const encoded = { key: json(keyOf(record)), value: record.value === null ? null : json(valueOf(record)) };
   if (record.type !== "MODE") return [encoded];
-  // Also writes a tombstone for the former key, which had no prefix. Otherwise compaction would keep old mode records
-  // next to the new ones.
+  // Also writes a tombstone for the old key format, which had no `prefix` field. Otherwise compaction would keep old
+  // mode records next to the new ones.
   const former = json({ keytype: record.type, subject: record.subject, magic: 0 });
   return [{ key: former, value: null }, encoded];
 }
@@ -164,7 +167,9 @@ function valueOf(record: RegistryRecord): object {
   }
 }
 
-/** Avro is the default type, and empty fields are left out. */
+/**
+ * Builds the JSON value of a SCHEMA record. Omits empty fields, and omits `schemaType` for Avro, which is the default.
+ */
 function schemaValue(
   { schemaType, references, metadata, ruleSet, schema, deleted, ...version }: StoredSchema,
 ): object {
@@ -183,7 +188,10 @@ function schemaValue(
   };
 }
 
-/** Parses a record. Returns null if the record has no meaning or comes from another program. */
+/**
+ * Parses a record of `_schemas`. Returns null if the record is not a known registry record, for example because another
+ * program wrote it.
+ */
 export function decodeRecord(
   key: Uint8Array | null,
   value: Uint8Array | null,
@@ -200,7 +208,7 @@ export function decodeRecord(
   return { ...record, value: { ...record.value, writtenMs } };
 }
 
-/** Undefined for invalid JSON. */
+/** Parses JSON bytes. Returns undefined if they are invalid. */
 // deno-lint-ignore no-explicit-any -- callers check its type
 function jsonOf(bytes: Uint8Array): any {
   try {

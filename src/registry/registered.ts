@@ -1,4 +1,4 @@
-/** The registry as the broker sees it. */
+/** Adapts the schema registry to the `RegisteredSchemas` interface that the broker uses. */
 
 import { decodeUtf8 } from "../core/bytes/utf8.ts";
 import type {
@@ -19,7 +19,7 @@ import { findNamed, versionsLike } from "./reading/schema_named.ts";
 import { plainSchema } from "./changes/sent.ts";
 import { isValidSubject, parseSubject, subjectText, topicOf } from "./subjects.ts";
 
-/** A response lists at most this many subjects, those of the topic first. */
+/** The maximum number of subjects in a response. The subjects of the requested topic are listed first. */
 const MAX_SUBJECTS = 100;
 
 class Versions implements RegisteredSchema {
@@ -34,7 +34,10 @@ class Versions implements RegisteredSchema {
   }
 }
 
-/** For validation only the default context counts, because records cannot name another. */
+/**
+ * Returns the broker's view of the registry. For record validation, schema ids are looked up only in the default
+ * context, because a record cannot specify a context.
+ */
 export function registeredSchemas(registry: Registry): RegisteredSchemas {
   return {
     find(name) {

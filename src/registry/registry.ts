@@ -28,15 +28,18 @@ export interface Basis {
   readonly state: RegistryState;
   readonly schemas: ParsedSchemas;
   readonly logger: Pick<Logger, "warn">;
-  /** The compatibility level where none was set. */
+  /** The compatibility level that applies if none is configured. */
   readonly defaultLevel: string;
-  /** Whether new schemas must have no flaws. */
+  /** Whether to reject new schemas that have flaws, such as invalid default values. */
   readonly isStrict: boolean;
   /** `schema.registry.max.bytes`: above this size, no new version is added. */
   readonly maxBytes: number;
 }
 
-/** Decides on a change. Throws {@link RegistryError}. It may be called again when another node wrote first. */
+/**
+ * Computes the records and the result of a change from the current state. Throws {@link RegistryError} to reject the
+ * change. It may be called again if another node wrote first.
+ */
 export type Decide<T> = (basis: Basis) => Decision<T> | Promise<Decision<T>>;
 
 export interface RegistryParts {
@@ -50,20 +53,20 @@ export interface RegistryParts {
   readonly maxBytes: number;
 }
 
-/** How long a change is tried, in milliseconds. */
+/** The time limit for a change, including all retries, in milliseconds. */
 const CHANGE_TIMEOUT_MS = 30_000;
-/** The back-off of nodes that fence each other. */
+/** The back-off between write attempts, which fail when nodes fence each other. */
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
 /**
- * The back-off also includes up to this multiple of the attempt's duration, because the attempts of other nodes take
- * equally long.
+ * After being fenced, a node waits an extra random time of up to this multiple of its attempt's duration. This gives
+ * the other node time to finish its own attempt.
  */
 const TURNS_TO_WAIT = 4;
 
 export class Registry {
   readonly #parts: RegistryParts;
   readonly #schemas: ParsedSchemas;
-  /** Resolves after the last requested change. */
+  /** The tail of the queue of changes. It resolves when the last queued change has finished. */
   #changes: Promise<unknown> = Promise.resolve();
 
   constructor(parts: RegistryParts) {
@@ -80,7 +83,10 @@ export class Registry {
     return { state: topic.state, schemas: this.#schemas, logger, defaultLevel, isStrict, maxBytes };
   }
 
-  /** Resolves when {@link known} is the newest state. Throws {@link RegistryError} when it cannot be read. */
+  /**
+   * Reads the schemas topic to its end, so that {@link known} is up to date. Throws {@link RegistryError} if the read
+   * fails.
+   */
   async refresh(): Promise<void> {
     try {
       await this.#parts.topic.read();
@@ -89,7 +95,7 @@ export class Registry {
     }
   }
 
-  /** Prepares `byGuid` of the known state in steps. */
+  /** Builds the index for `byGuid` in steps, so that it does not block the event loop. */
   async indexGuids(): Promise<void> {
     const { state } = this.known;
     if (!state.hasGuids) {
@@ -113,8 +119,8 @@ export class Registry {
 
   /** Applies a change exactly once, after all earlier changes by other nodes. Throws {@link RegistryError}. */
   async change<T>(decide: Decide<T>): Promise<T> {
-    // Decides first without taking write access: most clients register a schema that already exists, and then nothing
-    // is written.
+    // First evaluates the change without taking the transactional id. Most clients register a schema that already
+    // exists, so nothing needs to be written.
     const { records, result } = await decide(await this.newest());
     if (records.length === 0) return result;
     const changing = this.#changes.then(() => this.#change(decide));
@@ -171,7 +177,7 @@ function mayPass(error: unknown): boolean {
   return isOutage(error) || isOvertaken(error);
 }
 
-/** The error when the topic could not be read or written. */
+/** Converts a failure to read or write `_schemas` into a `RegistryError`. Returns other errors unchanged. */
 function storeFailure(error: unknown): unknown {
   if (error instanceof BrokerError && error.code === ErrorCode.MESSAGE_TOO_LARGE) return refusals.tooLarge();
   if (isOutage(error)) {

@@ -28,7 +28,7 @@ export interface SchemaFinder {
   close(): void;
 }
 
-/** A stored schema as a finder returns it; `stateNow` gives the newest state of the registry. */
+/** Wraps a stored schema as a `FoundSchema`. `stateNow` returns the latest state of the registry. */
 export function foundSchema(
   stored: StoredSchema | undefined,
   schemas: ParsedSchemas,

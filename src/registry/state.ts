@@ -12,20 +12,25 @@ import type {
 } from "./records.ts";
 import { contextOf, contextPrefix, DEFAULT_CONTEXT, GLOBAL_CONTEXT, subjectSeenFrom } from "./subjects.ts";
 
-/** Which versions to include: softly deleted ones are left out by default. */
+/**
+ * Whether a query excludes soft-deleted versions ("without"), includes them ("with"), or returns only them ("only").
+ */
 export type Deleted = "without" | "with" | "only";
 
-/** The parts by which schemas are compared. */
+/** The fields that decide whether two schemas are identical. */
 export type Content = Pick<StoredSchema, "schemaType" | "schema" | "references" | "metadata" | "ruleSet">;
 
-/** The memory that a version takes besides its texts. */
+/** The estimated memory overhead of a version in addition to its strings, in bytes. */
 const VERSION_BYTES = 256;
 
 /** The schemas of a context. Each context has its own ids. */
 class Context {
   readonly byId = new Map<number, StoredSchema[]>();
   readonly idOf = new Map<string, number>();
-  /** Kept after the context is deleted, because records may still refer to its ids. */
+  /**
+   * The highest schema id ever assigned. It is kept after the context is deleted, because records may still refer to
+   * the old ids.
+   */
   maxId = 0;
   isListed = false;
 }
@@ -34,7 +39,7 @@ export class RegistryState {
   /** The versions of each subject, oldest first. */
   readonly #subjects = new Map<string, StoredSchema[]>();
   readonly #contexts = new Map<string, Context>();
-  /** By the subject and version that others refer to. */
+  /** The schemas that refer to each version, keyed by the referenced subject and version. */
   readonly #referrers = new Map<string, Set<StoredSchema>>();
   /**
    * The index by GUID. It is built on first use, because few clients need it and building it is slow with many schemas.
@@ -44,7 +49,7 @@ export class RegistryState {
   readonly #configs = new Map<string | null, RegistryConfig>();
   readonly #modes = new Map<string | null, string>();
 
-  /** About how much memory all versions take, also the softly deleted ones, in bytes. */
+  /** The estimated memory use of all versions, including soft-deleted ones, in bytes. */
   sizeBytes = 0;
 
   /** Whether nothing was ever registered, or nothing was read yet. */
@@ -112,8 +117,8 @@ export class RegistryState {
   }
 
   /**
-   * The subjects sorted by name: all, or those in `within`, which is a subject or a context. A subject does not count
-   * as deleted while one of its versions remains.
+   * Returns the sorted subject names. `within` limits the result to one subject or one context. A subject counts as
+   * deleted only if all its versions are deleted.
    */
   subjects(deleted: Deleted, within: string | null = null): string[] {
     const isContext = within !== null && within === contextPrefix(contextOf(within));
@@ -131,13 +136,13 @@ export class RegistryState {
     return this.#contexts.get(context)?.byId.get(id) ?? [];
   }
 
-  /** The versions that have a GUID. */
+  /** Returns the versions with the given GUID. */
   byGuid(guid: string): StoredSchema[] {
     finish(this.indexGuids());
     return [...this.#byGuid!.get(guid) ?? []];
   }
 
-  /** Whether {@link byGuid} answers at once. */
+  /** Whether the GUID index is complete, so that {@link byGuid} does not have to build it. */
   get hasGuids(): boolean {
     return this.#unindexed?.size === 0;
   }
@@ -164,7 +169,7 @@ export class RegistryState {
     return owner === undefined || contentKey(owner) === key ? id : undefined;
   }
 
-  /** The greatest id that was ever given in a context. */
+  /** Returns the highest schema id ever assigned in a context. */
   maxId(context: string): number {
     return this.#contexts.get(context)?.maxId ?? 0;
   }
@@ -192,26 +197,26 @@ export class RegistryState {
     return all.filter((one) => isWanted(one, deleted));
   }
 
-  /** Resolves a subject name: returns another subject if the name's config has an alias. */
+  /** Returns the target subject if `name` is configured as an alias; otherwise returns `name`. */
   behind(name: string): string {
     const alias = this.config(name)?.alias;
     return alias ? subjectSeenFrom(contextOf(name), alias) : name;
   }
 
-  /** All names that stand for another subject. */
+  /** The sorted names of all subjects that are aliases of another subject. */
   get aliases(): string[] {
     const named = [...this.#configs].flatMap(([name, { alias }]) => name !== null && alias ? [name] : []);
     return named.sort();
   }
 
-  /** The settings of a subject, a context, or with null of the registry. */
+  /** Returns the settings stored for a subject or context, or for the whole registry if `subject` is null. */
   config(subject: string | null): RegistryConfig | null {
     return this.#configs.get(subject) ?? null;
   }
 
   /**
-   * The settings for a subject: its own, or its context's, or the global ones. The compatibility level comes from the
-   * first of these that sets one, so a subject with only other settings keeps the registry's level.
+   * Returns the effective settings of a subject: its own, else its context's, else the global ones. The compatibility
+   * level is inherited separately, from the first of these three that sets one.
    */
   configFor(subject: string): RegistryConfig | null {
     const [config, ...wider] = inScope(this.#configs, subject);
@@ -232,7 +237,7 @@ export class RegistryState {
       : inScope(this.#modes, subject)[0] ?? "READWRITE";
   }
 
-  /** Returns the given context, and its subjects that have a mode of their own. */
+  /** Returns the names that have a mode of their own in `context`: its subjects, and the context itself. */
   withModesIn(context: string): (string | null)[] {
     return [...this.#modes.keys()].filter((one) => contextOf(one ?? "") === context);
   }
@@ -290,8 +295,8 @@ export class RegistryState {
     const same = byId.get(schema.id)!.filter((one) => one !== schema);
     if (same.length > 0) byId.set(schema.id, same);
     else byId.delete(schema.id);
-    // The referenced schemas may now be replaced. The same text would then be a different schema, which needs a
-    // different id.
+    // Forgets the id of a removed schema that has references. The referenced schemas may now be replaced, and the same
+    // text would then be a different schema that needs a new id.
     if (same.length === 0 && schema.references.length > 0 && idOf.get(contentKey(schema)) === schema.id) {
       idOf.delete(contentKey(schema));
     }
@@ -314,7 +319,7 @@ function contentKey({ schemaType, schema, references, metadata, ruleSet }: Conte
   return `${JSON.stringify([schemaType, named, metadata, ruleSet])}\n${schema}`;
 }
 
-/** The share of a version in {@link RegistryState.sizeBytes}. */
+/** Returns the number of bytes that a version adds to {@link RegistryState.sizeBytes}. */
 export function sizeOf(schema: StoredSchema): number {
   return VERSION_BYTES + schema.subject.length + contentKey(schema).length;
 }
@@ -332,7 +337,10 @@ function put<K, V>(map: Map<K, V>, key: K, value: V | null): void {
   else map.set(key, value);
 }
 
-/** The settings of a subject, its context and all contexts, in this order. */
+/**
+ * Returns the entries of `map` that apply to a subject, most specific first: the subject's, its context's, and the
+ * global one.
+ */
 function inScope<V>(map: ReadonlyMap<string | null, V>, subject: string): V[] {
   const context = contextOf(subject);
   const wider = context === DEFAULT_CONTEXT ? null : contextPrefix(context);

@@ -4,14 +4,14 @@
  */
 
 export const DEFAULT_CONTEXT = ".";
-/** The context whose settings apply to all contexts without their own. */
+/** The global context. Its settings apply to every context that has no settings of its own. */
 export const GLOBAL_CONTEXT = ":.__GLOBAL:";
 
 /** The parts of a subject's name. */
 export interface SubjectName {
-  /** Starts with a dot. */
+  /** The name of the context, which starts with a dot. */
   readonly context: string;
-  /** Empty where the context itself is meant. */
+  /** The subject's name within the context; empty if the text names only a context. */
   readonly name: string;
 }
 
@@ -45,7 +45,7 @@ export function subjectSeenFrom(context: string, subject: string): string {
   return parsed.context === DEFAULT_CONTEXT ? subjectText({ ...parsed, context }) : subject;
 }
 
-/** Whether schemas and settings may be stored under a subject. */
+/** Whether `subject` is a valid name: it has no control characters and is not reserved. */
 export function isValidSubject(subject: string): boolean {
   // deno-lint-ignore no-control-regex -- they are what must not be there
   return !/[\x00-\x1f\x7f-\x9f]/.test(subject) && !/^__(?:GLOBAL|EMPTY)$/.test(parseSubject(subject).name);

@@ -1,10 +1,10 @@
 /**
- * The topic `_schemas`: its only partition is read to its end for each request that needs the newest state, and written
- * in transactions.
+ * Reads and writes the topic `_schemas`. Its only partition is read to the end for each request that needs the latest
+ * state. Writes use transactions.
  *
- * All nodes write under one transactional id. A node that takes the id fences its last owner and aborts that owner's
- * open transaction (KIP-98). It then reads all records and decides what to write, and can commit only while it still
- * has the id. So the writes of all nodes are serialized, without a leader.
+ * All nodes share one transactional id. A node that initializes the id fences the previous owner and aborts its open
+ * transaction (KIP-98). The node then reads all records and decides what to write. Its commit succeeds only if it still
+ * owns the id. This serializes the writes of all nodes without a leader.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -33,7 +33,7 @@ export interface TopicParts {
   readonly logger?: Pick<Logger, "warn">;
   /** The client for reads. It must not be blocked by a long poll. */
   readonly reading: () => Cluster;
-  /** For the coordinator, the controller and writing. */
+  /** The client for produce requests, and for requests to the transaction coordinator and the controller. */
   readonly writing: () => Cluster;
   /** The replication factor of the topic. */
   readonly replicationFactor: () => number;
@@ -51,7 +51,7 @@ export class SchemasTopic {
   #coming = new RegistryState();
   readonly #follower: TopicFollower;
   readonly #reads = new SharedRuns(() => this.#readToEnd());
-  /** The last record that this node has written, and whether it was read since. */
+  /** The offset of the last record that this node wrote, and whether that record has been read back. */
   #written: { readonly offset: number; isRead: boolean } | null = null;
   /** The producer of this node, until another node fences it. */
   #writer: Writer | null = null;
@@ -77,12 +77,12 @@ export class SchemasTopic {
     });
   }
 
-  /** As of the last {@link read}. */
+  /** The registry state as of the last {@link read}. */
   get state(): RegistryState {
     return this.#state;
   }
 
-  /** Resolves when {@link state} has all that was committed before the call. */
+  /** Reads the topic to its end. Afterwards, {@link state} includes everything that was committed before the call. */
   read(): Promise<void> {
     return this.#reads.run();
   }
@@ -98,8 +98,9 @@ export class SchemasTopic {
   }
 
   /**
-   * Fences all other nodes, unless this node wrote last, and reads their records. `write` then stores records in one
-   * transaction. It fails when another node has fenced this one meanwhile.
+   * Takes write access: fences the other nodes, unless this node already has a producer, and reads the topic to its
+   * end. The returned `write` stores records in one transaction. It fails if another node has fenced this node in the
+   * meantime.
    */
   async take(): Promise<{ write(records: readonly RegistryRecord[]): Promise<void> }> {
     const writer = this.#writer ??= await this.#newWriter();
@@ -144,7 +145,10 @@ export class SchemasTopic {
     }
   }
 
-  /** The coordinator confirms a commit before the marker is written that makes the records visible. */
+  /**
+   * Polls until this node's last record can be read. The coordinator confirms a commit before it writes the marker that
+   * makes the records visible.
+   */
   async #untilRead(): Promise<void> {
     const { clock, timers } = this.#parts.reading().options;
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;

@@ -1,6 +1,6 @@
 /**
- * The JSON of decoded records, as UTF-8. Characters that control a terminal or reverse text are written as escapes, so
- * the JSON has the same value and is safe to print.
+ * Writes decoded records as JSON in UTF-8. Terminal control characters and bidirectional text controls are escaped, so
+ * that the JSON keeps its value and is safe to print.
  */
 
 import { ByteReader } from "../core/bytes/byte_reader.ts";
@@ -14,11 +14,12 @@ import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 
 const QUOTE = 0x22;
 /**
- * Marks the digits of a bigint. No text in data begins with this mark, because a lone surrogate has no UTF-8 encoding.
+ * The prefix that marks a JSON string as the digits of a bigint. Real data never starts with it, because a lone
+ * surrogate has no UTF-8 encoding.
  */
 const BIGINT = "\ud800";
 
-/** An anomaly in data that could still be shown. */
+/** A warning about data that could still be decoded. */
 export interface Remark {
   readonly text: string;
   /** Whether the data violate their schema. If false, the data are valid and only their JSON is unusual. */
@@ -28,11 +29,11 @@ export interface Remark {
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
-   * "value" is for {@link decodeValue}: all 64-bit integers are written as numbers or marked as bigints. With "check",
-   * the JSON is never read.
+   * How the output is used. "text": it is shown as JSON. "value": {@link decodeValue} parses it, so 64-bit integers are
+   * written as numbers or marked as bigints. "check": the data is only validated, and the output is discarded.
    */
   purpose: "text" | "value" | "check" = "text";
-  /** The largest JSON of one key or value. */
+  /** The size limit for the JSON of one key or value, in bytes. */
   maxBytes = MAX_JSON_BYTES;
   #limit = 0;
   #remark: Remark | null = null;
@@ -47,14 +48,14 @@ export class JsonOutput extends ByteWriter {
       this.#checkSize();
       return this.#remark;
     } catch (error) {
-      // Removes the position from the message. The reader counts from the start of its buffer, which may contain other
-      // records.
+      // Removes the byte position from the error message. It would mislead, because it counts from the start of a
+      // buffer that may contain other records.
       const reason = messageOf(error).replace(/ (?:ending )?at \d+:/, ":");
       throw error instanceof SchemaError ? error : new SchemaError(this.path.describe(reason));
     }
   }
 
-  /** Begins a field or item; `path.leave` ends it. */
+  /** Enters a field or item in the error path, after checking the size limit. Call `path.leave` to leave it. */
   enter(step: string | number): void {
     this.#checkSize();
     this.path.enter(step);
@@ -81,7 +82,7 @@ export class JsonOutput extends ByteWriter {
     this.position += text.length;
   }
 
-  /** Writes UTF-8 as a string. Invalid UTF-8 gets replacement characters and a remark. */
+  /** Writes UTF-8 bytes as a JSON string. Invalid UTF-8 becomes replacement characters and causes a warning. */
   string(bytes: Uint8Array, from: number, to: number, isBreach = true): void {
     this.ensure(to - from + 2);
     const { buffer } = this;
@@ -100,7 +101,10 @@ export class JsonOutput extends ByteWriter {
     this.position = end;
   }
 
-  /** JSON has no number for some floats, and JavaScript writes no minus for zero. */
+  /**
+   * Writes a float. NaN and the infinities become strings, because JSON has no numbers for them. Negative zero is
+   * written as -0.0, because JavaScript would drop its sign.
+   */
   float(value: number): void {
     this.json(!Number.isFinite(value) ? `"${value}"` : Object.is(value, -0) ? "-0.0" : `${value}`);
   }
@@ -111,7 +115,7 @@ export class JsonOutput extends ByteWriter {
     );
   }
 
-  /** The JSON text from a position on. */
+  /** Returns the JSON text written since `position`. */
   textFrom(position: number): string {
     return decodeUtf8(this.buffer, position, this.position);
   }

@@ -1,9 +1,9 @@
-/** The field or item of a value that an encoder or decoder is at, for messages. */
+/** Tracks the current field or item during encoding and decoding, for error messages. */
 
 import { MAX_NESTING } from "../core/text/exact_json.ts";
 import { SchemaError } from "./schema.ts";
 
-/** How many steps a message shows. */
+/** The maximum number of path segments in an error message. */
 const MAX_SHOWN = 20;
 
 export class Path {
@@ -23,7 +23,7 @@ export class Path {
     this.#depth = 0;
   }
 
-  /** `reason` with the place in front, as in "lines[2].price: ...". */
+  /** Prefixes `reason` with the current path, as in "lines[2].price: ...". */
   describe(reason: string): string {
     const steps = this.#steps.slice(0, Math.min(this.#depth, MAX_SHOWN));
     const place = steps.map((step) => typeof step === "number" ? `[${step}]` : `.${step.slice(0, 100)}`).join(

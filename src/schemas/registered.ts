@@ -1,4 +1,4 @@
-/** The part of the schema registry that the broker uses: it validates records, and answers Sluice's commands. */
+/** The broker's interface to the schema registry, used to validate records and to serve Sluice's commands. */
 
 import type { SchemaSource } from "./schema.ts";
 import type { SchemaName } from "./wire_format.ts";
@@ -8,14 +8,14 @@ export interface RegisteredSchema {
   isOf(subject: string): boolean;
 }
 
-/** The name of the record or message type in some data, or the error in the data. */
+/** The result of inspecting a key or value: the name of its record or message type, or the reason why it is invalid. */
 export type Inspection =
   | { readonly recordName: string }
   | { readonly problem: string; readonly isAtLimit: boolean };
 
 /**
- * A request of one of three kinds, checked in this order: look up the schema that records refer to, register a schema
- * text, or get the newest version.
+ * A schema request. If `name` is set, it looks up that schema id or GUID. Otherwise, if `text` is set, it registers
+ * that schema under `subject`. Otherwise it gets the newest version of `subject`.
  */
 export interface SchemaQuestion {
   readonly subject: string;
@@ -23,7 +23,7 @@ export interface SchemaQuestion {
   readonly text: { readonly type: string; readonly text: string } | null;
 }
 
-/** The permissions of a client, by the topic of a subject. */
+/** A client's permissions on subjects. They are derived from the topic that a subject belongs to. */
 export interface SubjectRights {
   maySee(topic: string): boolean;
   mayChange(topic: string): boolean;
@@ -38,9 +38,9 @@ export interface RegisteredSchemas {
   find(name: SchemaName): RegisteredSchema | null;
   /** Resolves when all schemas registered before the call are known. Rejects when they cannot be read. */
   refresh(): Promise<void>;
-  /** Resolves when {@link find} knows GUIDs. */
+  /** Builds the GUID index, so that {@link find} can look up schemas by GUID. */
   indexGuids(): Promise<void>;
-  /** Inspects data with schemas from {@link find}, in order, a few at a time. */
+  /** Inspects keys or values, each with a schema from {@link find}. Yields the results in order, in groups. */
   inspect(
     items: readonly { readonly schema: RegisteredSchema; readonly data: Uint8Array }[],
     options: { readonly topic: string; readonly checksData: boolean },

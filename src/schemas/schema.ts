@@ -1,4 +1,4 @@
-/** The interface of schemas of all types, for the registry, the tools and the broker. */
+/** The common interface of Avro, JSON and Protobuf schemas, used by the registry, the tools and the broker. */
 
 import type { ByteReader } from "../core/bytes/byte_reader.ts";
 import type { JsonOutput } from "./json_output.ts";
@@ -20,16 +20,16 @@ export class SchemaError extends Error {
 
 /** Why data that was written with one schema cannot be read with another one. */
 export interface Incompatibility {
-  /** The rule, by the name that clients of a registry know, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
+  /** The name of the violated rule as registry clients know it, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
   readonly rule: string;
-  /** Where in the schema of the reader. */
+  /** The location of the incompatibility in the reader's schema. */
   readonly path: string;
   /**
-   * A sentence that calls the two schemas "the reader schema" and "the writer schema". Callers may replace these words,
-   * because clients of a registry expect "new" and "old".
+   * A description that calls the two schemas "the reader schema" and "the writer schema". Callers may replace these
+   * words, because registry clients expect "new" and "old".
    */
   readonly description: string;
-  /** The subject of the rule for some types, such as the field or the missing symbols. */
+  /** Additional detail for some schema types, such as the field name or the missing enum symbols. */
   readonly info?: string;
 }
 
@@ -41,25 +41,26 @@ export interface SchemaSource {
   readonly references: readonly (readonly [name: string, text: string])[];
 }
 
-/** A schema that was parsed and found sound. */
+/** A parsed and validated schema. */
 export interface Schema<Model = unknown> {
   readonly type: SchemaType;
   /** The parsed form, for comparisons with schemas of the same type. */
   readonly model: Model;
-  /** The normalized text, which is stored and returned. */
+  /** The canonical text of the schema, which the registry stores and returns. */
   readonly canonical: string;
-  /** The text that is the same for all schemas that mean the same (`normalize=true`). */
+  /** The normalized text, which is identical for all equivalent schemas (`normalize=true`). */
   readonly normalized: string;
   /** For Avro: the canonical text with all referenced types inlined (`format=resolved`). */
   readonly resolved?: string;
-  /** The base64 of its binary form, for types that have one (`format=serialized`). */
+  /** For Protobuf: the schema's binary descriptor in base64 (`format=serialized`). */
   readonly serialized?: string;
   /** For Protobuf: the canonical text without custom options and their declarations (`format=ignore_extensions`). */
   readonly withoutExtensions?: string;
   /** The full name of the record or message, for subject name strategies; null where there is none. */
   readonly recordName: string | null;
   /**
-   * The full name of the message type in a record's data, for schemas that can have several. Throws for invalid data.
+   * Returns the full name of the message type that `data` uses. Exists only for schema types that can define several
+   * message types. Throws for invalid data.
    */
   recordNameIn?(data: Uint8Array): string;
   /** The names of the fields of a record, or of the first message. */
@@ -68,21 +69,24 @@ export interface Schema<Model = unknown> {
    * A defect that leaves the schema usable, but for which a registry may reject it. Null or omitted when there is none.
    */
   readonly flaw?: string | null;
-  /** The canonical text with the tags that `edit` returns for each record and field. */
+  /** Calls `edit` for each record and field, and returns the canonical text with the new tags. */
   withTags(edit: EditTags): string;
-  /** Whether two schemas are equal after their references are resolved; for types that support it. */
+  /** Whether two schemas are equal once their references are inlined. Only some schema types implement this. */
   isSameInFull?(other: Schema<Model>): boolean;
   /** The reasons why this schema cannot read data of `writer`, a schema of the same type. */
   incompatibilitiesWith(writer: Schema<Model>): readonly Incompatibility[];
   /** Decodes a record's data, which follow the schema id, to JSON text. Throws {@link SchemaError}. */
   decode(data: Uint8Array): string;
-  /** Decodes for `JsonOutput.append`, as far as the data can be shown. */
+  /**
+   * Decodes `data` and writes its JSON to `output`, reporting recoverable problems as remarks. Called by
+   * `JsonOutput.append`.
+   */
   writeJson(data: ByteReader, output: JsonOutput): void;
-  /** The data of a record, without the schema id in front. Throws {@link SchemaError}. */
+  /** Encodes a JSON text as record data, without the schema id prefix. Throws {@link SchemaError}. */
   encode(json: string): Uint8Array;
   /**
-   * For Protobuf: {@link encode} for a message other than the first, by its name with or without the package. Throws
-   * {@link SchemaError} when the schema has no message with this name.
+   * For Protobuf: returns a function like {@link encode} for the message type named `message`, with or without its
+   * package. Throws {@link SchemaError} if the schema has no such message.
    */
   encoderOf?(message: string): (json: string) => Uint8Array;
 }

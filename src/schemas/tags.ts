@@ -7,7 +7,7 @@ export interface EntityName {
 }
 
 export interface TaggedEntity {
-  /** Some entities have two names; the first is the display name. */
+  /** The names of the record or field. If there are two, the first is the display name. */
   readonly names: readonly EntityName[];
   readonly tags: readonly string[];
 }
@@ -15,7 +15,7 @@ export interface TaggedEntity {
 /** Is called for each record and field, and returns its new tags. */
 export type EditTags = (entity: TaggedEntity) => readonly string[];
 
-/** The property with the tags in schemas that are JSON. */
+/** The property that holds the tags in Avro and JSON schemas. */
 const PROPERTY = "confluent:tags";
 
 /** Edits the tags of a JSON object, in place. */

@@ -1,13 +1,13 @@
 /**
- * Confluent's wire format: a schema id in front of the key or value, or in a header of the record. For Protobuf the
- * path to the message type follows the id in both cases.
+ * Confluent's wire format: a schema id before the key or value, or in a header of the record. For Protobuf, the message
+ * indexes follow the id in both cases.
  */
 
 import { ByteReader, concatenate } from "../core/bytes/bytes.ts";
 import { javaUuid } from "../core/bytes/uuid.ts";
 import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
 
-/** Data with the id of their schema. */
+/** The parts of a record that can have a schema. */
 export type RecordPart = "key" | "value";
 
 /** Either the id of a schema in its registry, or its GUID, which is the same in all registries. */
@@ -23,18 +23,18 @@ export interface SchemaData {
 
 type Headers = readonly { readonly key: string; readonly value: Uint8Array | null }[];
 
-/** The first byte of an identifier shows its kind: an id of 4 bytes, or a GUID of 16. */
+/** The first byte of a schema identifier gives its kind: 0 for a 4-byte id, 1 for a 16-byte GUID. */
 const ID = 0;
 const ID_BYTES = 5;
 const GUID = 1;
 const GUID_BYTES = 17;
 
-/** The headers that name schemas. */
+/** The names of the record headers that carry the schema id of the key and of the value. */
 export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
 /**
- * Parses a record's key or value, with its headers; null when they contain no schema id. Any bytes that begin with 0 or 1
- * may look like one.
+ * Splits a key or value into its schema id and its data. The id is in a header or before the data; returns null if
+ * there is none. False positives are possible, because any data that starts with the byte 0 or 1 can look like an id.
  */
 export function schemaDataOf(
   part: RecordPart,
@@ -67,15 +67,15 @@ function withName(bytes: Uint8Array): SchemaData | null {
 export type Encode = (json: string) => Uint8Array;
 
 /**
- * Encodes with a schema and puts its id in front. `message` selects the message of a Protobuf schema; the first one by
- * default. Throws {@link SchemaError} when there is no such message.
+ * Returns a function that encodes JSON with `schema` and prefixes the schema `id`. `message` selects a Protobuf message
+ * type (by default the first). Throws {@link SchemaError} if there is no such message.
  */
 export function encoderOf(id: number, schema: Schema, message?: string): Encode {
   const encode = dataEncoderOf(schema, message);
   return (json) => withId(id, encode(json));
 }
 
-/** Like {@link encoderOf}, without the id. */
+/** Like {@link encoderOf}, but without the schema id prefix. */
 export function dataEncoderOf(schema: Schema, message?: string): Encode {
   if (message === undefined) return (json) => schema.encode(json);
   if (schema.encoderOf !== undefined) return schema.encoderOf(message);

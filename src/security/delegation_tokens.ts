@@ -8,12 +8,12 @@ export function tokenHmac(secret: string, tokenId: string): Uint8Array {
   return new Uint8Array(createHmac("sha512", secret).update(tokenId).digest());
 }
 
-/** Whether a principal may create and see tokens: only after a login that did not use a token. */
+/** Whether a principal may create and list delegation tokens. It must be authenticated, and not by a token. */
 export function mayHaveTokens(principal: Principal): boolean {
   return principal.isByToken !== true && principalText(principal) !== principalText(ANONYMOUS);
 }
 
-/** Parses a principal of a record, such as "User:alice". */
+/** Parses a principal such as "User:alice", as stored in a metadata record. */
 export function parsePrincipal(text: string): Principal {
   const colon = text.indexOf(":");
   return { type: text.slice(0, colon), name: text.slice(colon + 1) };

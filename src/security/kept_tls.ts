@@ -26,14 +26,14 @@ export interface KeptTlsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** The name for log messages: "listener SSL". */
+  /** The name of this TLS context in log messages, such as "listener SSL". */
   readonly name: string;
 }
 
 export class KeptTls {
   readonly #options: KeptTlsOptions;
   #context: TlsContext;
-  /** The state of the files when they were last read. */
+  /** The paths, modification times and sizes of the store files when they were last read. */
   #state: string;
   readonly #timer: Timer;
   readonly #listeners: (() => void)[] = [];
@@ -51,7 +51,7 @@ export class KeptTls {
     });
   }
 
-  /** Throws `UsageError` when the configs cannot be used. */
+  /** Loads the certificates and starts to watch their files. Throws `UsageError` if the TLS configs are invalid. */
   static async open(options: KeptTlsOptions): Promise<KeptTls> {
     const state = stateOf(options);
     return new KeptTls(options, await options.tls.context(await tlsMaterial(options.configs)), state);
@@ -66,7 +66,7 @@ export class KeptTls {
     this.#listeners.push(listener);
   }
 
-  /** Reads configs and files again. */
+  /** Reloads the TLS configs and files. If that fails, logs an error and keeps the previous certificates. */
   async renew(): Promise<void> {
     const { tls, configs, logger, name } = this.#options;
     this.#state = stateOf(this.#options);

@@ -1,6 +1,6 @@
 /** The authenticated client, as in ACLs, quotas and the audit log (Kafka's KafkaPrincipal). */
 export interface Principal {
-  /** "User" for every client of a listener. */
+  /** The principal type, which is "User" for every client that connects through a listener. */
   readonly type: string;
   readonly name: string;
   /** Whether the login used a delegation token, which cannot create other tokens (KIP-48). */

@@ -12,7 +12,7 @@ import {
 } from "./certificates/key_store.ts";
 import { isPem } from "./certificates/pem.ts";
 
-/** The suites of TLS 1.3, whose names are the same everywhere. */
+/** Matches the TLS 1.3 cipher suites, which have the same names in Java and OpenSSL. */
 const TLS13_SUITE = /^TLS_(AES|CHACHA20)_/;
 
 export type SslName = Extract<BrokerConfigName, `ssl.${string}`>;
@@ -20,10 +20,10 @@ export type SslName = Extract<BrokerConfigName, `ssl.${string}`>;
 /** The configs that locate keys and certificates. */
 export type StoreName = Extract<SslName, `ssl.${"keystore" | "truststore" | "key"}.${string}`>;
 
-/** Where the configs come from. */
+/** Provides the values of the `ssl.*` configs and the files that they refer to. */
 export interface SslConfigs {
   get<Name extends SslName>(name: Name): BrokerValues[Name];
-  /** The whole of a file that a config names. */
+  /** Reads the whole file at `path`. */
   readFile(path: string): Uint8Array;
 }
 
@@ -33,18 +33,21 @@ export interface StoreConfigs {
   readFile(path: string): Uint8Array;
 }
 
-/** The files that the configs refer to: when one changes, the TLS settings may change, too. */
+/** Returns the paths of the key store and the trust store, so that callers can watch them for changes. */
 export function storeFiles(configs: SslConfigs): string[] {
   return [configs.get("ssl.keystore.location"), configs.get("ssl.truststore.location")]
     .filter((path) => path !== null && path !== "") as string[];
 }
 
-/** Throws {@link UsageError}, which names the wrong config and contains no secret. */
+/**
+ * Loads the keys, certificates and TLS settings. Throws {@link UsageError}; its message names the invalid config and
+ * contains no secret.
+ */
 export async function tlsMaterial(configs: SslConfigs): Promise<TlsMaterial> {
   return { ...await tlsStores(configs), ...versionsAndCiphers(configs) };
 }
 
-/** The key store and the trust store. Throws as {@link tlsMaterial}. */
+/** Loads the key store and the trust store. Throws like {@link tlsMaterial}. */
 export async function tlsStores(
   configs: StoreConfigs,
 ): Promise<Pick<TlsMaterial, "key" | "chain" | "trusted">> {
@@ -85,7 +88,10 @@ async function trusted(configs: StoreConfigs): Promise<string | null> {
   });
 }
 
-/** As in Java, binary stores open whatever the configured type is. PEM must match. */
+/**
+ * Throws if the configured store type is PEM but the file is not PEM. Other types are not checked, because the format
+ * is detected from the content, as in Java.
+ */
 function typed(bytes: Uint8Array, type: string): Uint8Array {
   if (type.toUpperCase() === "PEM" && !isPem(bytes)) {
     throw new UsageError("its type is set to PEM, but it is not a PEM file");
@@ -98,7 +104,7 @@ function certificatesOf({ certificates, trusted = certificates }: StoreContent):
   return trusted.join("");
 }
 
-/** Adds the config's name to errors. */
+/** Runs `task`, and rethrows any error as a `UsageError` prefixed with the name of the config. */
 async function named<T>(config: string, task: () => T | Promise<T>): Promise<T> {
   try {
     return await task();
@@ -107,7 +113,10 @@ async function named<T>(config: string, task: () => T | Promise<T>): Promise<T> 
   }
 }
 
-/** Versions before 1.2 are insecure: as in current Java, they are not supported. */
+/**
+ * Returns the TLS version range and the cipher suites from the configs. As in current Java, versions before TLS 1.2 are
+ * unsupported, because they are insecure.
+ */
 function versionsAndCiphers(configs: SslConfigs): Pick<TlsMaterial, "minVersion" | "maxVersion" | "ciphers"> {
   const enabled = configs.get("ssl.enabled.protocols");
   const newest = configs.get("ssl.protocol");

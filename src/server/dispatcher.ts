@@ -28,7 +28,7 @@ import {
  */
 export const WITHOUT_HEADER = -1;
 
-/** Requests up to this size, in bytes, are decoded at once: about a millisecond's work. */
+/** Requests up to this size, in bytes, are decoded without yielding. That takes about a millisecond at most. */
 const SYNC_DECODE_BYTES = 65_536;
 
 /** A request whose header has been read and whose handler has been called. */
@@ -57,7 +57,7 @@ export function dispatch(
   reader: ByteReader,
   { connection, receivedMs, loop }: Origin,
 ): Dispatched {
-  // These fields are the same in every version of the header.
+  // Peeks at the API key, version and correlation id, which have the same position in every header version.
   const { position } = reader;
   const apiKey = reader.readInt16();
   const apiVersion = reader.readInt16();
@@ -72,7 +72,8 @@ export function dispatch(
   if (connection.activity !== undefined) connection.activity.clientId = clientId;
   const context: RequestContext = { apiVersion, correlationId, clientId, connection, receivedMs };
   const called = { handler, context, loop };
-  // Some clients send extra bytes after the request, such as librdkafka 2.2 to 2.16. They are ignored, as in Kafka.
+  // Any bytes after the end of the request are ignored, as in Kafka. Some clients send them, such as librdkafka 2.2 to
+  // 2.16.
   const result = reader.remaining <= SYNC_DECODE_BYTES
     ? callHandler(codecOf(request, apiVersion).decode(reader), called)
     : runWithRequest(decodeAndCall(reader, called), called);
@@ -100,7 +101,8 @@ function callHandler(body: unknown, called: Called): unknown {
   try {
     let result = handle(body, context);
     if (isSteps(result)) {
-      // The next request may start once the steps are done; after that the handler only waits.
+      // With overlap "same", the connection's next request is held back until the handler's steps are done. After its
+      // steps, the handler only waits.
       result = overlap === "same"
         ? runWithRequest(result, called)
         : runSteps(result, { loop, what: api.name });
@@ -113,7 +115,10 @@ function callHandler(body: unknown, called: Called): unknown {
   }
 }
 
-/** Runs steps that read the bytes of the request. The connection starts no other request until the steps end. */
+/**
+ * Runs steps that read the request's bytes from the receive buffer. The connection starts no other request until the
+ * steps end.
+ */
 function runWithRequest(steps: Steps<unknown>, { handler, context: { connection }, loop }: Called): unknown {
   return runSteps(steps, { loop, what: handler.api.name, hold: () => connection.keepRequest?.() });
 }
@@ -128,7 +133,10 @@ function answerFault(error: unknown, api: Api, body: unknown, { connection }: Re
   return refusalOf(api, body as Decoded<Message>, { errorCode, errorMessage: null });
 }
 
-/** An unsupported version of ApiVersions gets a v0 response with the supported versions (KIP-511). Other APIs throw. */
+/**
+ * Answers an unsupported version of ApiVersions with a v0 response that lists the supported versions (KIP-511). Throws
+ * `DecodeError` for any other API.
+ */
 function refuseVersion(handler: Handler, apiVersion: number, correlationId: number): Dispatched {
   if (handler.api.key !== apiVersions.key) {
     throw new DecodeError(

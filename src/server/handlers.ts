@@ -1,6 +1,6 @@
 /**
- * One entry for each API that a listener serves, with its versions and its handler. ApiVersions is built from these
- * entries, so it advertises only what is served.
+ * The handler table: one entry for each API that a listener serves, with its versions and its handler. ApiVersions is
+ * built from these entries, so it advertises only what is served.
  */
 
 import { assert } from "../core/assert.ts";
@@ -13,16 +13,16 @@ import type { Principal } from "../security/principal.ts";
 import type { LoginGate } from "./access/login_gate.ts";
 import type { ConnectionActivity } from "./connection/connection_activity.ts";
 
-/** The connection a request came over. */
+/** The connection on which a request arrived. */
 export interface ConnectionInfo {
-  /** Unique within the process. */
+  /** The connection id, unique within the process. */
   readonly id: number;
   /** The listener's name, such as "PLAINTEXT" or "CONTROLLER". */
   readonly listener: string;
-  /** The address that the client itself connected to. */
+  /** The server address that the client connected to. */
   readonly local: Address;
   readonly remote: Address;
-  /** The client as the listener has authenticated it. */
+  /** The authenticated identity of the client. */
   readonly principal: Principal;
   /** The SASL state of the connection; null on a listener without logins. */
   readonly gate: LoginGate | null;
@@ -42,11 +42,12 @@ export interface ConnectionInfo {
    * method.
    */
   keepRequest?(): () => void;
-  /** Reads no requests for this time; responses are still sent. */
+  /** Stops reading requests for `durationMs`, to throttle the client. Responses are still sent. */
   mute(durationMs: number): void;
   /**
-   * Calls `task` once when the connection closes, or immediately if it is already closed. Call the returned function to
-   * cancel the task. Otherwise it keeps its request in memory for the long life of the connection.
+   * Calls `task` once when the connection closes, or immediately if it is already closed. Returns a function that
+   * cancels the task. Call it when the request is done, or the task keeps the request in memory until the connection
+   * closes.
    */
   onClose(task: () => void): () => void;
 }
@@ -68,11 +69,12 @@ export const NO_RESPONSE = Symbol("no response");
 type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
- * Handles one request. It responds immediately, later, or in steps between which other requests run. Steps may end with
- * a promise of the response. The record batches of a Produce request are views of the receive buffer, which the next
- * read reuses. They are valid until the handler returns or first awaits. If the handler's {@link Overlap} is "same",
- * they stay valid until its last step, unless the connection closes. All other parts of the request belong to the
- * handler.
+ * Handles one request. It returns the response, a promise of it, or steps between which other requests run. Steps may
+ * also end with a promise.
+ *
+ * The record batches of a Produce request are views of the receive buffer, which the next read overwrites. They are
+ * valid until the handler returns or first awaits. If the handler's {@link Overlap} is "same", they stay valid until
+ * its last step, unless the connection closes. The handler may keep all other parts of the request.
  */
 export type Handle<A extends Api> = (
   request: Decoded<A["request"]>,
@@ -92,11 +94,11 @@ export type Overlap = "none" | "same" | "all";
 /** An entry of the handler table. */
 export interface Handler {
   readonly api: Api;
-  /** The versions that are served; within the declaration's. */
+  /** The API versions that this handler serves: a subrange of the versions that the API declares. */
   readonly versions: VersionRange;
   /**
-   * The lowest version that ApiVersions advertises, when that is lower than the lowest served version (Produce,
-   * KAFKA-18659).
+   * The lowest version that ApiVersions advertises. It is usually the lowest served version, but it is lower for
+   * Produce (KAFKA-18659).
    */
   readonly advertisedMin: number;
   readonly overlap: Overlap;
@@ -108,10 +110,10 @@ export interface Handler {
   readonly handle: (request: any, context: RequestContext) => any;
 }
 
-/** Denies a whole API to a client; returns null if it is allowed. */
+/** An authorization check for a whole API. Returns the error if the client is denied, otherwise null. */
 export type Guard = (context: RequestContext) => RequestError | null;
 
-/** Creates an entry; `versions` defaults to all declared versions. */
+/** Creates an entry of the handler table. `versions` defaults to all declared versions of the API. */
 export function handler<A extends Api>(
   api: A,
   handle: Handle<A>,

@@ -2,7 +2,7 @@
 
 /** The shortest time between two messages of the same kind, in milliseconds. */
 const QUIET_MS = 10_000;
-/** The most kinds that are remembered. */
+/** The maximum number of distinct messages that are tracked. */
 const MAX_KINDS = 1_000;
 
 interface Logged {

@@ -30,19 +30,19 @@ import { RequestMemory } from "./limits/request_memory.ts";
 import { ServerStats } from "./stats.ts";
 import { UnsentAnswers } from "./limits/unsent_answers.ts";
 
-/** The limits for clients, by Kafka's configs. */
+/** The limits on client connections and requests, from Kafka's configs. */
 export interface ServerLimits extends AdmissionLimits {
-  /** socket.request.max.bytes */
+  /** The maximum size of a request (`socket.request.max.bytes`). */
   readonly maxRequestBytes: number;
-  /** queued.max.request.bytes; unlimited by default. */
+  /** The memory limit for requests that are being received (`queued.max.request.bytes`); unlimited by default. */
   readonly maxQueuedBytes?: number;
-  /** queued.max.response.bytes; unlimited by default. */
+  /** The memory limit for unsent responses (`queued.max.response.bytes`); unlimited by default. */
   readonly maxUnsentBytes?: number;
-  /** connections.max.idle.ms */
+  /** The idle timeout of a connection (`connections.max.idle.ms`). */
   readonly maxIdleMs: number;
   /** The maximum number of requests in progress on one connection. */
   readonly maxInFlight: number;
-  /** max.connection.creation.rate; unlimited by default. */
+  /** Limits the rate of new connections (`max.connection.creation.rate`); unlimited by default. */
   readonly acceptRate?: AcceptRate;
 }
 
@@ -62,7 +62,7 @@ export interface ServeOptions {
    * requests of many clients, and these requests do not wait for each other.
    */
   readonly unlimited?: boolean;
-  /** The login of the listener; none by default. */
+  /** The SASL settings of the listener; by default there is no SASL login. */
   readonly login?: ListenerLogin | null;
   /** The principal of clients that do not log in; ANONYMOUS by default. */
   readonly principal?: Principal;
@@ -70,9 +70,11 @@ export interface ServeOptions {
   readonly name?: NameCertificate | null;
 }
 
-/** How many accepts, closes and login requests are handled in one turn of the event loop. */
+/** The maximum number of accepts, closes and login requests handled in one iteration of the event loop. */
 const NEWCOMERS_PER_TURN = 4;
-/** How many failed logins of a listener are logged in detail; the rest is only counted. */
+/**
+ * The maximum number of failed logins and requests that a listener logs per second. Further failures are only counted.
+ */
 const MAX_REFUSALS_PER_SECOND = 20;
 const MAX_ACCEPT_BACKOFF_MS = 1000;
 const MAX_SWEEP_PERIOD_MS = 30_000;
@@ -84,7 +86,7 @@ export class Server {
   readonly #memory: RequestMemory;
   readonly #newcomers: TurnGate;
   readonly #fairTurns: FairTurns;
-  /** Null when there is no limit. */
+  /** Limits the memory of unsent responses; null if there is no limit. */
   readonly #unsent: UnsentAnswers | null;
   readonly #listeners = new Map<string, Listener>();
   readonly #connections = new Set<ServerConnection>();
@@ -92,9 +94,9 @@ export class Server {
   readonly #unlimited = new Set<string>();
   /** Connections above a rate limit, which wait to be served or closed. */
   readonly #held = new Set<Connection>();
-  /** The quotas of client addresses; null for none. */
+  /** The connection rate quotas per client address; null if there are none. */
   connectionQuota: ConnectionQuota | null = null;
-  /** How many connections count for the limits, by listener. */
+  /** The number of open connections on each listener that has connection limits. */
   readonly #limited = new Map<string, number>();
   #nextId = 1;
   #stopping = false;
@@ -112,8 +114,8 @@ export class Server {
   }
 
   /**
-   * Listens on an address and returns it with its real port. Clients may connect from now on, and are served when
-   * {@link serve} is called. Throws `NetworkError` when the address is not available.
+   * Starts to listen on `address`, and returns the bound address with its actual port. Clients can connect from now on,
+   * but are served only after {@link serve} is called. Throws `NetworkError` if the address is not available.
    */
   bind(name: string, address: Address, options?: ListenOptions): Address {
     const listener = this.#options.network.listen(address, options);
@@ -189,14 +191,15 @@ export class Server {
       try {
         const stream = await listener.accept();
         if (stream === null) return;
-        // The connection arrived while the server was stopping, too late to be closed with the others.
+        // Closes a connection that arrived during shutdown, because `stop` has already closed the others.
         if (this.#stopping) return stream.close();
         backoffMs = 1;
         await this.#newcomers.pass();
         if (!await this.#waitForRate(name, stream)) return;
         this.#admit(name, stream, shared);
       } catch (error) {
-        // Usually the process has too many open files. A retry can succeed after some connections have closed.
+        // An accept usually fails because the process has too many open files. A retry can succeed after some
+        // connections have closed.
         this.#options.logger.warn("could not accept a connection", {
           listener: name,
           reason: messageOf(error),
@@ -284,7 +287,10 @@ export class Server {
     return connection;
   }
 
-  /** Closes a connection after a delay, because its client would otherwise open the next one at once. */
+  /**
+   * Closes a connection that exceeds a quota, but only after `waitMs`. An immediate close would make its client
+   * reconnect at once.
+   */
   #hold(stream: Connection, waitMs: number): void {
     this.stats.connectionsRefused++;
     this.#held.add(stream);
@@ -306,7 +312,7 @@ export class Server {
     if (this.#connections.size === 0) this.#whenEmpty?.();
   }
 
-  /** One timer closes connections that have been idle too long, and frees buffers that nobody needs any more. */
+  /** Starts the periodic timer that closes idle connections and frees unused pooled buffers. */
   #armSweep(): void {
     const { timers, clock, limits } = this.#options;
     const maxIdleMs = limits.maxIdleMs <= 0 ? Infinity : limits.maxIdleMs;
@@ -315,7 +321,7 @@ export class Server {
       this.#buffers.trim();
       const oldest = clock.monotonicMs() - maxIdleMs;
       for (const connection of this.#connections) {
-        // A client that does not read its response is idle. A client that waits for a response is not.
+        // A client that does not read its response counts as idle. A client that is waiting for a response does not.
         const isAbsent = connection.idle || connection.isWriting;
         if (isAbsent && connection.lastActiveMs < oldest) connection.close();
       }

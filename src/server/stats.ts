@@ -16,7 +16,7 @@ export interface RequestTimes {
   readonly handledMs: number;
   /** When the response was ready. */
   readonly readyMs: number;
-  /** When the response was next to be written. */
+  /** When the response reached the head of the queue and its encoding began. */
   readonly encodedMs: number;
 }
 
@@ -26,21 +26,21 @@ export class ApiStats {
   requests = 0;
   requestBytes = 0;
   responseBytes = 0;
-  /** From the last byte of a request until the operating system has taken the response. */
+  /** The total time of a request: from reading its last byte until the operating system has accepted the response. */
   readonly total = new Histogram();
-  /** Waiting for earlier requests. */
+  /** The time that a request waited for earlier requests. */
   readonly queue = new Histogram();
   /** Time in the handler, until it returns a response or starts to wait. */
   readonly local = new Histogram();
-  /** Waiting for other nodes, the disk, or new data. */
+  /** The time that a request waited for other nodes, the disk, or new data. */
   readonly remote = new Histogram();
-  /** Waiting for earlier responses. */
+  /** The time that a response waited for earlier responses. */
   readonly responseQueue = new Histogram();
-  /** Being written. */
+  /** The time spent encoding and writing a response. */
   readonly send = new Histogram();
   /** How often each error code was in a response. */
   readonly errors = new Map<number, number>();
-  /** Whether it takes long to encode a response. */
+  /** Whether a response is so large that it must be encoded in steps. */
   readonly isLong: (response: unknown) => boolean;
   readonly #visitErrors: VisitErrors;
   readonly #onError = (code: number): void => {
@@ -78,10 +78,7 @@ export class ServerStats {
   protocolErrors = 0;
   /** Limits the log lines about failed TLS handshakes. */
   readonly refusals = new Repeats();
-  /**
-   * Successful and failed logins: with SASL, including those repeated on the same connection, and with TLS
-   * certificates.
-   */
+  /** The numbers of successful and failed logins, by SASL (including re-authentications) or by TLS certificate. */
   loginsAccepted = 0;
   loginsRefused = 0;
   readonly #apis: (ApiStats | undefined)[] = [];

@@ -1,4 +1,7 @@
-/** The operations on ACLs, which are written as on the command line: `alice`, `read`, `topic:orders-*`. */
+/**
+ * Admin operations on ACLs. Users, operations and resources use the command-line syntax: `alice`, `read`,
+ * `topic:orders-*`.
+ */
 
 import * as client from "../../client/admin/access/acls.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -23,12 +26,15 @@ import {
 import { storedNames, withoutType, withType } from "./principal.ts";
 import { parseResource, resourceText, type ResourceWord, storedResources } from "./resource.ts";
 
-/** The word for an operation of an ACL, such as `describe-configs`. */
+/** Returns the command-line name of an ACL operation code, such as `describe-configs`. */
 export function operationText(code: number): string {
   return nameOf(AclOperation, code).toLowerCase().replaceAll("_", "-");
 }
 
-/** The reverse of {@link operationText}. Throws {@link UsageError}. */
+/**
+ * Parses the name of an ACL operation, such as `describe-configs`, into its code. Throws {@link UsageError} for an
+ * unknown name.
+ */
 export function parseOperation(word: string): number {
   const codes = Object.values(AclOperation);
   const code = codes.find((one) => operationText(one) === word.trim().toLowerCase().replaceAll("_", "-"));
@@ -135,7 +141,9 @@ export const addAcls = operation({
   run: async (cluster, rule) => await client.addAcls(cluster, aclsOf(rule)),
 });
 
-/** The ACLs of a rule. Throws {@link UsageError}. */
+/**
+ * Expands a rule into one ACL for each pair of resource and operation. Throws {@link UsageError} for an invalid rule.
+ */
 export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
   readonly user: string;
   readonly operations: readonly number[];
@@ -146,7 +154,8 @@ export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
   if (operations.includes(AclOperation.ANY)) {
     throw new UsageError('the operation "any" is only for filters; expected "all"');
   }
-  // Rejects values that no client ever matches. Brokers would store such ACLs, as Kafka does.
+  // Rejects an empty user name or an invalid host. Like Kafka, the brokers would store such an ACL, but it would never
+  // match a client.
   const principal = withType(user);
   if (principal === withType("")) {
     throw new UsageError(`invalid user "${user}"; expected a name, or "*" for everybody`);

@@ -1,4 +1,7 @@
-/** The operation that answers "what may alice do" and "who may read orders", with the ACL that decides. */
+/**
+ * The admin operation that explains access: what a user may do, or who may use a resource. Each answer names the ACL
+ * that allows or denies the access.
+ */
 
 import { listAcls } from "../../client/admin/access/acls.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -60,8 +63,8 @@ export const explainAccess = operation({
 const isFor = (acl: Acl, principal: string) => acl.principal === principal || acl.principal === EVERYBODY;
 
 /**
- * Yields the decisions for one principal. If `only` is null, yields them for each principal that has an ACL on the
- * resource.
+ * Computes the access decisions for the principal `only`. If `only` is null, computes them for every principal that has
+ * an ACL on the resource.
  */
 function* decisionSteps(
   index: AclIndex,
@@ -72,7 +75,8 @@ function* decisionSteps(
   const byText = new Map(resources.map((one) => [resourceText(one), one]));
   for (const text of [...byText.keys()].sort()) {
     const { resourceType, resourceName, patternType } = byText.get(text)!;
-    // For a prefix, the lookup uses a name that has this prefix but no ACL of its own.
+    // A prefix is looked up with `\0` appended. That name starts with the prefix, but no ACL is likely to name it
+    // exactly.
     const acls = index.about(
       resourceType,
       patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,
@@ -98,7 +102,10 @@ function* decisionSteps(
   return decisions;
 }
 
-/** The deciding ACL for all hosts, and for each host whose own ACL decides. */
+/**
+ * Maps each host to the ACL that allows or denies `operation` from that host. The key `*` covers all hosts. A specific
+ * host has an entry only if a host-specific ACL decides.
+ */
 function decisionsByHost(acls: readonly IndexedAcl[], operation: number): Map<string, Acl> {
   const general = decidingAcl(acls.filter(({ host }) => host === WILDCARD), operation);
   const found = new Map<string, Acl>(general === undefined ? [] : [[WILDCARD, general]]);

@@ -5,19 +5,22 @@
 
 const TYPE = "User:";
 
-/** The principal of a user, with or without the type in the input. */
+/** Returns the principal of a user name: adds the prefix `User:` unless it is already there. */
 export function withType(user: string): string {
   return user.startsWith(TYPE) ? user : TYPE + user;
 }
 
-/** Removes the type from a principal, unless the result would be ambiguous. {@link withType} adds the type again. */
+/**
+ * Removes the prefix `User:` from a principal. Keeps the prefix if the rest is empty or also starts with `User:`, so
+ * that {@link withType} can restore the principal.
+ */
 export function withoutType(principal: string): string {
   return principal.replace(/^User:(?!User:|$)/, "");
 }
 
 /**
- * The names that ACLs may use for a user: the principal and the bare name. Kafka's tools can store a bare name, which
- * never matches a login. Filters search for both forms, so that such ACLs can be removed.
+ * Returns both forms in which an ACL may store a user: `User:alice` and `alice`. Kafka's tools can store the second
+ * form, although it never matches a login. Filters search for both forms, so that such ACLs can be removed.
  */
 export function storedNames(user: string): string[] {
   const principal = withType(user);

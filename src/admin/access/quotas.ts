@@ -19,14 +19,17 @@ function partsOf({ user, clientId, ip }: ShapeOf<typeof entity>): client.QuotaPa
   );
 }
 
-/** The parts of an entity. Throws {@link UsageError} when it has none. */
+/**
+ * Converts the given user, client id and address into the parts of a quota entity. Throws {@link UsageError} if none of
+ * the three is given.
+ */
 export function requiredParts(input: ShapeOf<typeof entity>): client.QuotaPart[] {
   const parts = partsOf(input);
   if (parts.length === 0) throw new UsageError("expected a user, a client id or an address");
   return parts;
 }
 
-/** A number; bytes may be written `10MiB`. */
+/** Parses a quota limit: a plain number, or a size such as `10MiB`. */
 export function parseLimit(name: string, text: string): number {
   const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : parseSize(text);
   if (value === null) {

@@ -8,7 +8,7 @@ import { storedNames, withoutType, withType } from "./principal.ts";
 /** One resource, or all resources with a prefix. */
 export interface ResourceWord {
   readonly resourceType: number;
-  /** Null for every name. */
+  /** The name or prefix of the resource. Null matches every name. */
   readonly resourceName: string | null;
   readonly patternType: number;
 }
@@ -24,7 +24,7 @@ const types: Readonly<Record<string, number>> = {
   user: ResourceType.USER,
 };
 
-/** `topic:orders`, `topic:orders-*` for all topics with this prefix, `topic:*` for all topics, `cluster`, or `any`. */
+/** Parses an ACL resource: `topic:orders`, `topic:orders-*` (a prefix), `topic:*` (all topics), `cluster` or `any`. */
 export function parseResource(text: string): ResourceWord {
   if (text === "any") {
     return { resourceType: ResourceType.ANY, resourceName: null, patternType: PatternType.ANY };
@@ -58,8 +58,8 @@ export function parseResource(text: string): ResourceWord {
 }
 
 /**
- * The resources that a filter must search for. A user resource yields one for each of its {@link storedNames}; any
- * other resource is returned unchanged.
+ * Returns the resources that an ACL filter must search for. A user resource is returned in both stored forms
+ * ({@link storedNames}). Any other resource is returned unchanged.
  */
 export function storedResources(resource: ResourceWord): ResourceWord[] {
   const { resourceType, resourceName } = resource;
@@ -69,7 +69,7 @@ export function storedResources(resource: ResourceWord): ResourceWord[] {
   return storedNames(resourceName).map((name) => ({ ...resource, resourceName: name }));
 }
 
-/** A star at the end makes a prefix, unless a backslash escapes it. */
+/** Parses a resource name. A trailing `*` marks a prefix, unless a backslash escapes it. */
 function parsePattern(text: string): Pattern {
   const end = /(\\*)\*$/.exec(text);
   if (end === null) return { resourceName: text, patternType: PatternType.LITERAL };
@@ -80,7 +80,7 @@ function parsePattern(text: string): Pattern {
     : { resourceName: start + WILDCARD, patternType: PatternType.LITERAL };
 }
 
-/** The text that {@link parsePattern} reads as this pattern. */
+/** Formats a name or prefix in the syntax that {@link parsePattern} accepts. */
 function patternText({ resourceName, patternType }: Pattern): string {
   if (patternType === PatternType.PREFIXED) return resourceName.replace(/\\+$/, "$&$&") + WILDCARD;
   return resourceName.replace(/(\\*)\*$/, "$1$1\\*");

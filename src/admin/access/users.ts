@@ -24,8 +24,8 @@ const credentials = {
 };
 
 /**
- * Throws {@link OperationError} if a "new" user already exists or an "existing" user does not. Commands check this
- * before they prompt for a password.
+ * Checks that a user exists (`expected` is "existing") or does not exist ("new"), and throws {@link OperationError}
+ * otherwise. Commands call this before they prompt for a password.
  */
 export async function expectUser(
   cluster: Cluster,

@@ -20,7 +20,7 @@ import { parseResource } from "../access/resource.ts";
 import type { Field } from "./field.ts";
 import type { Change, Section, Step } from "./section.ts";
 
-/** How many ACLs are in one request; Kafka's controller accepts 10,000 records. */
+/** The maximum number of ACLs per request. Kafka's controller accepts at most 10,000 records at once. */
 const PER_REQUEST = 5_000;
 
 function readRule(rule: Field): Acl[] {
@@ -53,7 +53,10 @@ async function allAcls(cluster: Cluster): Promise<Acl[]> {
   });
 }
 
-/** The first ACL of a resource may lock others out, so ACLs change together. */
+/**
+ * Groups ACL changes into steps of one request each. ACLs are changed together, because the first ACL on a resource may
+ * lock out all other users.
+ */
 function stepsOf(
   action: Change["action"],
   acls: readonly Acl[],
@@ -76,7 +79,10 @@ function stepsOf(
   }));
 }
 
-/** Whether a rule can reproduce this ACL. Kafka stores some ACLs that never match, such as those for host names. */
+/**
+ * Returns whether the ACL can be written as a rule in a cluster file. Some stored ACLs cannot, such as those with a
+ * host name instead of an address, which never match.
+ */
 function isExportable(acl: Acl): boolean {
   const { user, operation, resource, permission, host, principal } = ruleOf(acl);
   try {

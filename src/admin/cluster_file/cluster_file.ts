@@ -43,7 +43,10 @@ export interface FileAccess {
   readonly content?: object | undefined;
 }
 
-/** Reads and checks a cluster file, and the files that it names. Throws `UsageError` with the line, and `DiskError`. */
+/**
+ * Reads and validates a cluster file and the files that it refers to. Throws `UsageError`, with the line number, for
+ * invalid content, and `DiskError` if reading fails.
+ */
 export function readClusterFile(
   path: string,
   { disk, env, content = disk.readFile(path) }: FileAccess,
@@ -63,7 +66,7 @@ export function readClusterFile(
   };
 }
 
-/** The cluster file with these sections of a cluster. Empty sections are left out. */
+/** Exports the sections `names` of a cluster as the YAML text of a cluster file. Empty sections are left out. */
 export async function exportCluster(target: Target, names: readonly SectionName[]): Promise<string> {
   const variables = new Variables();
   const content = new Map<string, unknown>();

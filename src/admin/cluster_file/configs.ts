@@ -22,7 +22,7 @@ export interface PlannedConfig extends ConfigChange {
   readonly detail: string;
 }
 
-/** The throttles of running partition moves, which the tools set and remove. */
+/** Matches the replication throttle configs, which the tools set and remove during a partition reassignment. */
 const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
 const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
 const SOURCES: Readonly<Record<number, ConfigEntry["source"]>> = {
@@ -33,7 +33,10 @@ const SOURCES: Readonly<Record<number, ConfigEntry["source"]>> = {
 /** The controller sets this config for all brokers and refuses to remove it (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
 
-/** The configs that are set on a topic or a group, or for all brokers. */
+/**
+ * Returns the configs that are set directly on the resource (a topic, a group or all brokers), without inherited and
+ * default values.
+ */
 export async function ownConfigs(cluster: Cluster, resource: ConfigResource): Promise<ConfigEntry[]> {
   const source = SOURCES[resource.type];
   return (await configsOf(cluster, resource)).filter((one) => one.source === source);
@@ -62,10 +65,10 @@ export function exportedConfigs(entries: readonly ConfigEntry[], variables: Vari
   return new Map(entries.filter(({ name }) => !THROTTLE.test(name)).map((one) => [one.name, valueOf(one)]));
 }
 
-/** The configs that a file wants for one resource. */
+/** The config values that a cluster file specifies for one resource. */
 export class WantedConfigs {
   readonly #table: Table;
-  /** Null resets a config to its default. */
+  /** The wanted value of each config, by name. A null value resets the config to its default. */
   readonly #values = new Map<string, { readonly field: Field; readonly value: string | Secret | null }>();
 
   constructor(configs: Field | undefined, table: Table, sources: Sources) {
@@ -120,7 +123,7 @@ export class WantedConfigs {
   }
 }
 
-/** The validated step that gives a group, or all brokers, the wanted configs. */
+/** Plans the step that sets the wanted configs on a group or on all brokers. The brokers validate the changes first. */
 export async function planConfigs(
   wanted: WantedConfigs,
   resource: ConfigResource,

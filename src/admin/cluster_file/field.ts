@@ -20,18 +20,21 @@ import { InvalidValue, type Schema } from "../schema.ts";
 
 interface Source {
   readonly name: string;
-  /** The node that each alias stands for. */
+  /** Maps each YAML alias to the node that it refers to. */
   readonly aliases: ReadonlyMap<Alias, Node | undefined>;
-  /** Null when the text was generated from an object. */
+  /** Converts offsets to line numbers. Null if the content was given as an object instead of text. */
   readonly lines: LineCounter | null;
 }
 
-/** How many maps may be merged into each other with `<<`. */
+/** The maximum nesting depth of YAML merge keys (`<<`). */
 const MAX_MERGES = 16;
-/** The errors with which the cluster or its schema registry rejects a request. */
+/** The names of the error classes that mean that the cluster or its schema registry rejected a request. */
 const REFUSALS = ["BrokerError", "OperationError", "RegistryError", "CommandError"];
 
-/** A value in the file. Errors about its shape never quote it, because it may be a password. */
+/**
+ * A value in a cluster file, with its location. Errors about a wrong type never quote the value, because it may be a
+ * password.
+ */
 export class Field {
   readonly #source: Source;
   readonly #node: unknown;
@@ -48,7 +51,9 @@ export class Field {
     }
   }
 
-  /** The root of YAML or JSON text, or of an object. Throws {@link UsageError}. */
+  /**
+   * Parses YAML text, JSON text or an object, and returns the root field. Throws {@link UsageError} for invalid YAML.
+   */
   static parse(name: string, content: string | object): Field {
     const lines = new LineCounter();
     // Normalizes line endings, because the YAML parser does not treat a lone carriage return as the end of a line.
@@ -63,7 +68,7 @@ export class Field {
     throw new Field(source, null, "", problem.pos[0]).invalid(`invalid YAML: ${reason}`);
   }
 
-  /** Such as `cluster.yaml:3: topics.orders.partitions`. */
+  /** The location of this field for error messages, such as `cluster.yaml:3: topics.orders.partitions`. */
   get place(): string {
     const { name, lines } = this.#source;
     const file = lines === null ? name : `${name}:${Math.max(1, lines.linePos(this.#offset).line)}`;
@@ -74,7 +79,7 @@ export class Field {
     return isScalar(this.#node) ? this.#node.value === null : this.#node === null;
   }
 
-  /** Whether nothing is written, not even `null`. */
+  /** Whether the value is left empty in the file. An explicit `null` is not blank. */
   get isBlank(): boolean {
     return this.#node === null || (isScalar(this.#node) && this.isNull && this.#node.source === "");
   }
@@ -83,12 +88,12 @@ export class Field {
     return isMap(this.#node);
   }
 
-  /** The error for a value that is wrong for every cluster. */
+  /** Creates the error for a value that is invalid regardless of the cluster's state. */
   invalid(reason: string): UsageError {
     return new UsageError(`${this.place}: ${reason}`);
   }
 
-  /** The error for a value that cannot be applied to this cluster. */
+  /** Creates the error for a valid value that cannot be applied to this cluster. */
   impossible(reason: string): OperationError {
     return new OperationError("conflict", `${this.place}: ${reason}`);
   }
@@ -123,34 +128,35 @@ export class Field {
     return this.#node.source ?? String(this.#node.value);
   }
 
-  /** Reads a single value with the schema of an operation's input. */
+  /** Parses this scalar with `schema`, the schema of an input field of an admin operation. */
   read<T>(schema: Schema<T>): T {
     const text = this.text();
     return this.parsed(() => schema.parse!(text));
   }
 
-  /** The elements of a list. */
+  /** Returns the elements of a YAML list. A null value counts as an empty list. */
   list(): Field[] {
     if (this.isNull) return [];
     if (!isSeq(this.#node)) throw this.invalid("expected a list");
     return this.#node.items.map((item, index) => this.#child(item, `${this.#path}[${index}]`, item));
   }
 
-  /** The elements of a list, or a single value as a list of one. */
+  /** Returns the elements of a list, which must not be empty. A single value counts as a list with one element. */
   oneOrMore(): Field[] {
     const all = isSeq(this.#node) ? this.list() : [this];
     if (all.length === 0) throw this.invalid("expected at least one value");
     return all;
   }
 
-  /** The values of a map by their names. */
+  /** Returns the entries of a YAML map by key, including the entries merged in with `<<`. */
   entries(merges = 0): Map<string, Field> {
     const found = new Map<string, Field>();
     if (this.isNull) return found;
     if (!isMap(this.#node)) throw this.invalid("expected a map of names and values");
     for (const { key, value } of this.#node.items) {
       const place = this.#child(key, this.#path, key);
-      // The error does not quote the key, because the key may be the part of a password that follows a comma.
+      // The error does not quote the key. YAML splits an unquoted password at a comma, so the key may be a piece of a
+      // password.
       if (!isScalar(key) || value === null) {
         throw place.invalid('expected "name: value"; put text with commas or colons in quotes');
       }
@@ -168,7 +174,7 @@ export class Field {
     return new Map([...merged.entries(merges + 1), ...found]);
   }
 
-  /** The values of a map with these keys and no others. */
+  /** Returns the entries of a YAML map. Throws if the map has a key that is not in `keys`. */
   fields<const Key extends string>(keys: readonly Key[]): Partial<Record<Key, Field>> {
     const entries = this.entries();
     for (const [name, field] of entries) {
@@ -181,7 +187,7 @@ export class Field {
     return Object.fromEntries(entries) as Partial<Record<Key, Field>>;
   }
 
-  /** Throws for a required key that this map does not have. */
+  /** Throws the error that reports the required `key` as missing from this map. */
   missing(key: string): never {
     throw this.invalid(`missing key "${key}"`);
   }

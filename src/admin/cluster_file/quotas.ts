@@ -12,7 +12,10 @@ const PARTS = ["user", "clientId", "ip"] as const;
 type Entity = Partial<Record<(typeof PARTS)[number], string>>;
 type Limits = Readonly<Record<string, number>>;
 
-/** The given parts of the entity, in a fixed order. */
+/**
+ * Builds a quota entity from the parts that are set. The fixed order (user, client id, address) makes entities
+ * comparable as JSON.
+ */
 function entityOf(nameOf: (part: (typeof PARTS)[number]) => string | null | undefined): Entity {
   return Object.fromEntries(
     PARTS.map((part) => [part, nameOf(part) ?? null]).filter(([, name]) => name !== null),

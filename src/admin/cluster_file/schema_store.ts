@@ -15,21 +15,24 @@ import { RegistryState } from "../../registry/state.ts";
 
 export type NewVersion = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;
 
-/** A null subject means the whole registry. */
+/** The schema registry operations that a cluster file needs. A `subject` of null means the whole registry. */
 export interface SchemaStore {
   readonly parser: ParsedSchemas;
-  /** The versions of all subjects that are not deleted. */
+  /** Returns the versions of all subjects, without deleted versions. */
   versions(): Promise<readonly StoredSchema[]>;
-  /** The settings of the subject itself; null when it has none. */
+  /** Returns the subject's own settings, or null if it has none. */
   config(subject: string | null): Promise<RegistryConfig | null>;
-  /** Null removes the settings of a subject, so that those of the registry apply. */
+  /**
+   * Sets the compatibility level of a subject. A `level` of null removes the subject's settings, so that the registry's
+   * defaults apply.
+   */
   setLevel(subject: string | null, level: string | null): Promise<unknown>;
   register(version: NewVersion): Promise<unknown>;
   /** Soft-deletes a subject, so that its records stay readable. */
   remove(subject: string): Promise<unknown>;
 }
 
-/** The store of a registry in this process. */
+/** Wraps a registry that runs in this process as a {@link SchemaStore}. */
 export function storeOf(registry: Pick<Registry, "known" | "newest" | "change">): SchemaStore {
   return {
     parser: registry.known.schemas,
@@ -52,7 +55,10 @@ export function storeOf(registry: Pick<Registry, "known" | "newest" | "change">)
   };
 }
 
-/** A registry in memory that has these versions and settings. `state` shows the effect of changes to `store`. */
+/**
+ * Creates an in-memory registry with the given versions and settings, for trying out changes. Changes made through
+ * `store` are visible in `state`.
+ */
 export function trialRegistry(
   parser: ParsedSchemas,
   versions: readonly StoredSchema[],

@@ -22,7 +22,7 @@ import { type Change, forEach, type Section, type Step, step, type Target } from
 
 /** The name that means the whole registry in a cluster file. */
 const ALL = "*";
-/** The version of a reference that means the latest one. */
+/** The version number with which a schema reference selects the latest version. */
 const LATEST = -1;
 const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
 
@@ -93,12 +93,12 @@ async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
   return { versions, configs };
 }
 
-/** Collects the steps that change something in the copy of a registry. */
+/** Tries each schema change on a copy of the registry, and records a step for every change that has an effect. */
 class SchemaPlan {
   readonly steps: Step[] = [];
   readonly #store: SchemaStore;
   readonly #trial: ReturnType<typeof trialRegistry>;
-  /** The versions of each subject that were not tried yet. */
+  /** For each subject, the versions from the cluster file that have not been tried on the registry copy yet. */
   readonly #waiting: ReadonlyMap<string, WantedSubject["versions"][number][]>;
   readonly #existing: ReadonlySet<string>;
 
@@ -122,7 +122,9 @@ class SchemaPlan {
     this.#add({ action: "change", name, details: [detail] }, (store) => store.setLevel(subject, level));
   }
 
-  /** Registers the versions of a subject in order, each after the versions that it references. */
+  /**
+   * Registers the versions of a subject in order. If a version references other schemas, those are registered first.
+   */
   async register(subject: string, upTo = LATEST): Promise<void> {
     const { state, store } = this.#trial;
     const waiting = this.#waiting.get(subject) ?? [];
@@ -133,8 +135,8 @@ class SchemaPlan {
       }
       const count = state.versions(subject).length;
       const level = state.config(subject)?.compatibilityLevel ?? null;
-      // The versions of a new subject are its history, which may have been registered under another compatibility
-      // level.
+      // A new subject's versions are registered without a compatibility check. They are its history, which may have
+      // been created under another compatibility level.
       const isHistory = count > 0 && !this.#existing.has(subject);
       const run = async (store: SchemaStore) => {
         if (!isHistory) return await store.register(version);
@@ -148,7 +150,7 @@ class SchemaPlan {
     }
   }
 
-  /** Deletes subjects, each after the subjects that reference it. */
+  /** Deletes the subjects. A subject that references another one is deleted first. */
   async remove(subjects: ReadonlySet<string>): Promise<void> {
     const { state, store } = this.#trial;
     const left = new Set(subjects);

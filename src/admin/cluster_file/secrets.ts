@@ -12,7 +12,7 @@ export interface Sources {
   readFile(path: string): Uint8Array;
 }
 
-/** The text of the file that a field names, with LF line ends. */
+/** Reads the file whose path is the value of `field`, and converts its line endings to LF. */
 export function fileText(field: Field, sources: Sources): string {
   const path = field.text();
   try {
@@ -24,7 +24,10 @@ export function fileText(field: Field, sources: Sources): string {
 
 export class Secret {
   readonly #field: Field;
-  /** Null if the secret's variable is not set. This is an error only when the value is needed. */
+  /**
+   * The secret, or null if its environment variable is not set. An unset variable is an error only when the value is
+   * needed.
+   */
   readonly value: string | null;
   readonly #variable: string | undefined;
 
@@ -44,15 +47,15 @@ export class Secret {
     if (this.value === "") throw field.invalid("the secret is empty");
   }
 
-  /** The value. Throws `UsageError` when its variable is not set. */
+  /** Returns the secret. Throws `UsageError` if its environment variable is not set. */
   need(): string {
     if (this.value !== null) return this.value;
     throw this.#field.invalid(`the environment variable ${this.#variable} is not set`);
   }
 
   /**
-   * Returns whether to overwrite an existing secret that cannot be compared. If not, adds a note that the secret is
-   * unchanged.
+   * Decides whether to overwrite a stored secret that cannot be compared with this one. True only with `resetSecrets`;
+   * otherwise the user gets a note that the secret is unchanged.
    */
   overwrites({ resetSecrets, note }: PlanOptions): boolean {
     if (resetSecrets) return true;
@@ -68,7 +71,10 @@ export class Secret {
 export class Variables {
   readonly #used = new Set<string>();
 
-  /** A reference to a variable that no other secret has. */
+  /**
+   * Returns an `{ env: NAME }` reference for the secret `name`. Adds a number if another secret already uses that
+   * variable.
+   */
   for(name: string): { readonly env: string } {
     const plain = name.toUpperCase().replace(/[^A-Z0-9]/g, "_");
     let env = plain;

@@ -31,9 +31,9 @@ export interface Target {
 export interface PlanOptions extends Target {
   /** Whether to delete resources that the sections of the file do not list. */
   readonly prune: boolean;
-  /** Whether to set the secrets that cannot be compared. */
+  /** Whether to overwrite stored secrets that cannot be compared with those in the file. */
   readonly resetSecrets: boolean;
-  /** Whether an existing user has a password; null when that cannot be checked. */
+  /** Checks whether `password` is the current password of an existing user. Returns null if that cannot be checked. */
   hasPassword(user: string, password: string, mechanism: string): Promise<boolean | null>;
 }
 
@@ -41,9 +41,9 @@ export interface PlanOptions extends Target {
 export type Planner = (options: PlanOptions) => Promise<Step[]>;
 
 export interface Section {
-  /** Throws `UsageError` for an invalid section. */
+  /** Validates the section and returns its planner. Throws `UsageError` if the section is invalid. */
   read(section: Field, sources: Sources): Planner;
-  /** The content of the section for a cluster. */
+  /** Reads the cluster's current state and returns it as the content of this section. */
   export(target: Target, variables: Variables): Promise<ReadonlyMap<string, unknown> | readonly unknown[]>;
 }
 
@@ -55,7 +55,7 @@ export function step(change: Change, run: Step["run"]): Step {
 /** The maximum number of requests in flight. */
 const AT_ONCE = 100;
 
-/** The results of a request for each item, in their order. */
+/** Calls `request` for each item, with limited concurrency, and returns the results in the order of the items. */
 export async function forEach<T, R>(items: Iterable<T>, request: (item: T) => Promise<R>): Promise<R[]> {
   const all = [...items];
   const results: R[] = [];

@@ -26,12 +26,15 @@ function readTopic(name: string, field: Field, sources: Sources) {
   };
 }
 
-/** Brokers and registries manage their own topics. */
+/** Returns false for the internal topics that brokers and schema registries manage themselves. */
 function isUsersTopic({ name, isInternal }: TopicMetadata): boolean {
   return !isInternal && !name.startsWith("__") && name !== "_schemas";
 }
 
-/** Uses the lowest replica count, because a partition has more replicas while it moves. */
+/**
+ * Returns the lowest replica count among the topic's partitions, because a partition has extra replicas during a
+ * reassignment.
+ */
 function replicationFactorOf({ partitions }: TopicMetadata): number {
   return partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity);
 }
@@ -84,7 +87,7 @@ async function planChange(wanted: WantedTopic, now: TopicMetadata, options: Plan
   return [step({ action: "change", kind: "topic", name, details }, () => alterTopic.run(cluster, input))];
 }
 
-/** Brokers refuse a topic whose name differs from another only in `.` and `_`. */
+/** Throws if two topic names differ only in `.` versus `_`, because the brokers reject such names. */
 function refuseCollisions(topics: readonly WantedTopic[]): void {
   for (const [first, second] of Map.groupBy(topics, ({ name }) => name.replaceAll(".", "_")).values()) {
     if (second !== undefined) throw second.field.invalid(`the name collides with "${first!.name}"`);

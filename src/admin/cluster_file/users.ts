@@ -76,7 +76,9 @@ async function planUser(
   )];
 }
 
-/** The principals in `super.users` of the brokers, as far as they show that config to this user. */
+/**
+ * Returns the principals in the brokers' `super.users` config. The list is empty if this user may not read that config.
+ */
 async function superUsersOf(cluster: Cluster): Promise<string[]> {
   await cluster.refresh([]);
   try {

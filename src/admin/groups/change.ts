@@ -105,7 +105,7 @@ export const resetGroup = operation({
       );
       if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) caller.noteChange();
       const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      // This error means that a member has joined since the check.
+      // UNKNOWN_MEMBER_ID means that a member joined after the group was checked for being empty.
       if (refused?.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) refuseActive(await admin.describe());
       if (refused !== undefined) {
         throw new BrokerError(`reset ${keyOf(refused)} of group "${group}"`, refused.errorCode);
@@ -135,14 +135,17 @@ export const deleteGroup = operation({
   },
 });
 
-/** The members of a group, for a sentence: "2 members: web (10.0.0.1), web (10.0.0.2)". */
+/** Formats the members of a group for an error message: "2 members: web (10.0.0.1), web (10.0.0.2)". */
 export function membersInWords(members: readonly GroupMember[]): string {
   const shown = members.slice(0, 5).map(({ clientId, host }) => `${clientId || "a client"} (${host})`);
   const more = members.length > shown.length ? `, ${members.length - shown.length} more` : "";
   return `${members.length} member${members.length === 1 ? "" : "s"}: ${shown.join(", ")}${more}`;
 }
 
-/** Members continue from their own positions, not from the committed offsets. */
+/**
+ * Throws if the group is active. A reset would have no effect, because running members continue from their own
+ * positions, not from the committed offsets.
+ */
 function refuseActive({ groupId, state, members }: GroupDescription): void {
   if (members.length === 0 && (state === "Empty" || state === DEAD)) return;
   throw new BrokerError(
@@ -152,7 +155,7 @@ function refuseActive({ groupId, state, members }: GroupDescription): void {
   );
 }
 
-/** The partitions with a committed offset, without those of deleted topics. */
+/** Returns the partitions for which the group has a committed offset. Partitions of deleted topics are left out. */
 async function committedPlaces(
   cluster: Cluster,
   group: string,

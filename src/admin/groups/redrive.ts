@@ -25,7 +25,10 @@ import { boolean, integer, optional, string, struct, withDefault } from "../sche
 import { partitionsOf } from "../topics/partitions.ts";
 
 const FETCH = { maxBytes: 131_072, maxWaitMs: 5_000, isolation: "read_uncommitted" } as const;
-/** The broker decides how large a record may be. */
+/**
+ * Options of the producer that resends the records. Its size limit is high, so that only the broker's limit rejects a
+ * record.
+ */
 const PRODUCER = { createsTopics: false, maxRequestBytes: 104_857_600, deliveryTimeoutMs: 30_000 };
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
@@ -95,7 +98,7 @@ type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
 interface Letter extends TopicPartition {
   readonly offset: number;
   readonly copy: Content;
-  /** When the record was given up, in Unix milliseconds. */
+  /** The time at which the share group gave up on the record, in Unix milliseconds. */
   readonly timestamp: number;
 }
 
@@ -120,11 +123,11 @@ class Redrive {
   readonly #options: RedriveOptions;
   #lettersRead = 0;
   /**
-   * The position and the hash of each record that was handled. After a leader change, a record may have two dead
-   * letters. After a topic was deleted and created again, two records may have the same position.
+   * The position and value hash of each handled record, used to skip duplicates: a leader change can create two dead
+   * letters for one record. The hash is needed because a recreated topic reuses positions.
    */
   readonly #seen = new Set<string>();
-  /** The last fetch from an original topic, by offset. */
+  /** Caches the records of the last fetch from an original partition, by offset. */
   #originals = { key: "", records: new Map<number, Original>() };
 
   constructor(cluster: Cluster, options: RedriveOptions) {
@@ -191,8 +194,8 @@ class Redrive {
   }
 
   /**
-   * Only complete dead letters contain the record's headers. Kafka's default dead letters contain nothing of the
-   * record.
+   * Returns the content to resend, or null if it is lost. A dead letter with the record's headers is a complete copy.
+   * Otherwise the original record is read, because Kafka's default dead letters do not copy the record.
    */
   async #contentOf(letter: Letter): Promise<Content | null> {
     const { copy } = letter;
@@ -221,7 +224,7 @@ class Redrive {
     return found === undefined || found.timestamp > letter.timestamp + CLOCK_SKEW_MS ? null : found.content;
   }
 
-  /** At least one batch. */
+  /** Fetches at least one batch, starting at `offset`. Throws `BrokerError` if the response is empty. */
   async #fetch(place: TopicPartition, offset: number): Promise<FetchedRecords> {
     const fetched = await fetchOnce(this.#cluster, place, { ...FETCH, offset });
     if (!fetched.isEmpty) return fetched;
@@ -258,7 +261,10 @@ function letterOf(record: FetchedRecord, group: string): Letter | null {
   };
 }
 
-/** A copy that outlives the cursor. */
+/**
+ * Copies the key, value and headers of a record, without the dead-letter headers. The copy stays valid after the record
+ * cursor advances.
+ */
 function contentOf({ key, value, headers }: FetchedRecord): Content {
   return {
     key: key?.slice() ?? null,

@@ -30,9 +30,12 @@ const PATTERN_COST = 4;
 const ELEMENT_COST = 2;
 
 export interface Filter {
-  /** Throws {@link UsageError} for a record that is too expensive to test. */
+  /**
+   * Returns whether the record matches the filter. Throws {@link UsageError} if testing the record exceeds the cost
+   * limit.
+   */
   matches(record: ReadableRecord, partition: number): boolean;
-  /** The key that every match has, when the filter says `key == "..."`; otherwise null. */
+  /** The key that a matching record must have, if the filter requires `key == "..."`. Otherwise null. */
   readonly exactKey: string | null;
 }
 
@@ -62,7 +65,7 @@ function lookUp<T>(
   throw invalid(`unknown ${what} "${name}"; expected one of ${[...Object.keys(table), ...more].join(" ")}`);
 }
 
-/** Throws {@link UsageError} for a text that is not in the language. */
+/** Parses and compiles a filter expression. Throws {@link UsageError} if the expression is invalid. */
 export async function parseFilter(text: string): Promise<Filter> {
   if (text.length > MAX_LENGTH) {
     throw invalid(`it has ${text.length} characters; expected at most ${MAX_LENGTH}`);
@@ -91,7 +94,10 @@ function exactKeyOf(node: Node): string | null {
   return isKey ? literal["value"] as string : null;
 }
 
-/** jsep supports few escape sequences, and drops the backslash of the others. */
+/**
+ * Decodes the escape sequences of a string literal. jsep's own decoding is not used, because it supports only a few
+ * escape sequences.
+ */
 function textOfLiteral(raw: string): string {
   const simple: Readonly<Record<string, string>> = {
     n: "\n",
@@ -186,7 +192,10 @@ class Compiler {
     );
   }
 
-  /** Text that is compared with `timestamp` is a time. */
+  /**
+   * Compiles one operand of a binary expression. A string literal that is compared with `timestamp` is parsed as a date
+   * and time.
+   */
   #operand(node: Node, operator: string, other: Node): Evaluate {
     const isTime = /^[<>=!]=*$/.test(operator) && other["name"] === "timestamp" &&
       !this.#parameters.includes("timestamp") && typeof node["value"] === "string" &&
@@ -239,7 +248,7 @@ class Compiler {
     };
   }
 
-  /** `Date.parse(text)`, in UTC unless the text names a zone. */
+  /** Compiles `Date.parse(text)`. A time without a time zone is read as UTC. */
   #time(owner: Node, argument: Node): Evaluate {
     if (owner["name"] !== "Date") throw invalid("parse is only a method of Date");
     if (argument.type === "Literal") {
@@ -253,7 +262,7 @@ class Compiler {
     return (scope) => parseMoment(scope.textOf(text(scope)) ?? "") ?? NaN;
   }
 
-  /** `/pattern/.test(text)`, with RE2, whose time is linear in the text. */
+  /** Compiles `/pattern/.test(text)`. Uses RE2, whose run time is linear in the length of the text. */
   #test({ value }: Node, argument: Node): Evaluate {
     if (!(value instanceof RegExp)) {
       throw invalid("test is only a method of a regular expression, as in /^eu-/.test(key)");
@@ -280,7 +289,7 @@ class Compiler {
     };
   }
 
-  /** `list.some(item => condition)` and `every`; false for anything but an array. */
+  /** Compiles `list.some(item => condition)` or `list.every(...)`. The result is false if `list` is not an array. */
   #quantifier(name: "some" | "every", owner: Evaluate, callback: Node): Evaluate {
     const [parameter, ...others] = (callback["params"] ?? []) as Node[];
     if (parameter?.type !== "Identifier" || others.length > 0) {

@@ -11,11 +11,11 @@ import type { Decoded, ReadableRecord } from "../../registry/reading/readable_re
  */
 const MAX_COST = 16_000_000;
 
-/** One record while a filter tests it. Its key and value are parsed on first use. */
+/** The evaluation context of a filter for one record. The record's key and value are parsed on first use. */
 export class Scope {
   readonly record: ReadableRecord;
   readonly partition: number;
-  /** The current elements of enclosing `some` and `every`. */
+  /** The current array element of each enclosing `some` or `every` call, outermost first. */
   readonly elements: unknown[] = [];
   readonly #isExact: boolean;
   #key: unknown;
@@ -37,14 +37,17 @@ export class Scope {
     return this.#value ??= this.#read(this.record.value, this.record.decodedValue);
   }
 
-  /** The last value of each header. */
+  /** The record's headers as an object. If a header name occurs several times, the last value wins. */
   get headers(): unknown {
     const { headers } = this.record;
     this.spend(headers.length * 100);
     return Object.fromEntries(headers.map(({ key, value }) => [key, value && this.#decode(value)]));
   }
 
-  /** Throws {@link UsageError} at the limit: skipping the record could hide a match. */
+  /**
+   * Adds `cost` to the work done for this record. Above the limit, throws {@link UsageError} instead of skipping the
+   * record, because skipping could hide a match.
+   */
   spend(cost: number): void {
     if ((this.#cost += cost) <= MAX_COST) return;
     throw new UsageError(
@@ -53,7 +56,7 @@ export class Scope {
     );
   }
 
-  /** The text of a value; null for null and for a missing value. */
+  /** Converts a value to text. Returns null for null and undefined. */
   textOf(value: unknown): string | null {
     if (value === null || value === undefined) return null;
     const text = typeof value === "object" ? printExact(value) : String(value);
@@ -66,7 +69,10 @@ export class Scope {
     return decodeUtf8(bytes, 0, bytes.length);
   }
 
-  /** Without a schema only objects and arrays count as JSON: the key "007" stays text. */
+  /**
+   * Parses a key or value. Without a schema, only objects and arrays are parsed as JSON, so a key such as "007" stays
+   * text.
+   */
   #read(bytes: Uint8Array | null, decoded: Decoded | undefined): unknown {
     if (bytes === null) return null;
     const text = this.#decode(decoded?.json ?? bytes);
@@ -80,7 +86,10 @@ export class Scope {
   }
 }
 
-/** A parsed number as a number, or as a bigint where a number would lose digits. */
+/**
+ * Converts a parsed JSON number to a `number`, or to a `bigint` if a `number` would lose digits. Other values are
+ * returned unchanged.
+ */
 export function plain(value: unknown): unknown {
   if (value instanceof WrittenNumber) return numberOf(value.text);
   return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER
@@ -92,14 +101,20 @@ export function numberOf(text: string): number | bigint {
   return /^-?\d{16,400}$/.test(text) && !Number.isSafeInteger(Number(text)) ? BigInt(text) : Number(text);
 }
 
-/** Reads an own field, never an inherited one. If the owner is null or missing, the field is missing too. */
+/**
+ * Returns the field `name` of `owner`, ignoring inherited properties. Returns undefined if `owner` is null or
+ * undefined.
+ */
 export function fieldOf(owner: unknown, name: unknown): unknown {
   if (owner === null || owner === undefined || typeof name === "object") return undefined;
   const key = String(name);
   return Object.hasOwn(owner, key) ? plain((owner as Record<string, unknown>)[key]) : undefined;
 }
 
-/** Operators never convert objects, so they never call a field such as `toString`. */
+/**
+ * Replaces an object with NaN before an operator uses it. Otherwise JavaScript's type conversion could call a field
+ * such as `toString`.
+ */
 export const primitive = (value: unknown) =>
   (typeof value === "object" && value !== null ? NaN : value) as number;
 
@@ -126,12 +141,15 @@ export const operators: Readonly<Record<string, (a: number, b: number) => unknow
     typeof a === "bigint" && Number.isSafeInteger(b) && b !== 0 ? a % BigInt(b) : Number(a) % Number(b),
 };
 
-/** Whether an array has an element. */
+/** Returns whether `list` contains `wanted`. A number and a bigint of the same value count as equal. */
 export function hasElement(list: readonly unknown[], wanted: unknown): boolean {
   return list.some((one) => strictlyEqual(plain(one), wanted));
 }
 
-/** The string methods. A function's `length` is 2 if the method takes an argument. */
+/**
+ * The string methods that a filter may call. The compiler derives the expected number of arguments from each function's
+ * `length`.
+ */
 export const textMethods: Readonly<Record<string, (text: string, argument: string) => unknown>> = {
   includes: (text, part) => text.includes(part),
   startsWith: (text, part) => text.startsWith(part),

@@ -1,14 +1,19 @@
-/** A record as JSON, in the one form that `sluice consume` prints, REST returns and `sluice produce` reads. */
+/** The JSON format of a record. `sluice consume` prints it, the REST API returns it, and `sluice produce` reads it. */
 
 import type { TopicPartition } from "../../client/leaders.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { textOf } from "../../core/bytes/bytes.ts";
 import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
 
-/** Converts bytes to the field `name`, or to `nameBase64`. */
+/**
+ * A function that converts bytes to a JSON field: `name` for text, or `name` with the suffix `Base64` for binary data.
+ */
 export type ShowBytes = (name: string, bytes: Uint8Array | null) => object;
 
-/** Text when the bytes are UTF-8, otherwise base64 in another field. */
+/**
+ * Returns the bytes as text in the field `name` if they are valid UTF-8. Otherwise returns them as base64, with the
+ * suffix `Base64` on the field name.
+ */
 export function jsonBytes(name: string, bytes: Uint8Array | null): Record<string, string | null> {
   if (bytes === null) return { [name]: null };
   const text = textOf(bytes);

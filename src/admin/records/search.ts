@@ -1,6 +1,6 @@
 /**
- * Searches a topic. The ranges of a search are fixed at its start. One step reads a bounded part of the ranges and
- * leaves the rest for the next step, so a search through a large topic blocks nobody and misses nothing.
+ * Searches a topic in steps. The offset ranges to search are fixed at the start. Each step reads a limited part of them
+ * and leaves the rest to the next step. So a search of a large topic neither blocks other clients nor misses records.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -18,7 +18,7 @@ import type { Filter } from "./filter.ts";
 
 /** The maximum size of one fetch. It is small so that the node's other clients do not wait long. */
 export const FETCH_BYTES = 262_144;
-/** The bounds of one step. */
+/** The maximum bytes read, and the maximum duration, of one search step. */
 const MAX_STEP_BYTES = 33_554_432;
 const MAX_STEP_MS = 2_000;
 /**
@@ -26,10 +26,10 @@ const MAX_STEP_MS = 2_000;
  * reaches this size.
  */
 const WINDOW_BYTES = 1_048_576;
-/** How long a broker may delay the next fetch after it returned no records for an existing offset, in milliseconds. */
+/** The `maxWaitMs` of the retry after a fetch returned no records for an existing offset. */
 const RETRY_WAIT_MS = 500;
 
-/** The offsets of a partition that are still to be read: from `next` to before `end`. */
+/** The offset range of a partition that is still to be read, from `next` (inclusive) to `end` (exclusive). */
 export interface ScanRange {
   readonly partition: number;
   next: number;
@@ -37,8 +37,8 @@ export interface ScanRange {
 }
 
 /**
- * `partition` finishes one partition before the next. `oldest` and `newest` alternate between partitions, and read from
- * the start or from the end.
+ * The search orders. `partition` finishes one partition before it starts the next. `oldest` and `newest` alternate
+ * between partitions; `oldest` reads forward, and `newest` reads backward from the end.
  */
 export const SEARCH_ORDERS = ["partition", "oldest", "newest"] as const;
 
@@ -47,7 +47,7 @@ export interface SearchOptions {
   readonly filter: Filter;
   readonly order: (typeof SEARCH_ORDERS)[number];
   readonly isolation: Isolation;
-  /** The limits of one step: `limit` for the matches, and `scan` for the records read. */
+  /** A search step ends after `limit` matches, or after it has read `scan` records. */
   readonly limit: number;
   readonly scan: number;
   /** Decodes records, and calls `visit` for each while it returns true. */
@@ -58,7 +58,9 @@ export interface SearchOptions {
   isFull(): boolean;
 }
 
-/** The ranges of a new search, from a position to the present ends. */
+/**
+ * Returns the offset ranges for a new search: from the position `options.from` to the current end of each partition.
+ */
 export async function searchRanges(
   cluster: Cluster,
   topic: string,
@@ -101,12 +103,15 @@ export class SearchStep {
     this.#deadlineMs = cluster.options.clock.monotonicMs() + MAX_STEP_MS;
   }
 
-  /** Reads and shortens the ranges. Returns the unfinished ranges, in the order for the next step. */
+  /**
+   * Runs the step, and removes the offsets that it has read from `ranges`. Returns the unfinished ranges in the order
+   * in which the next step should read them.
+   */
   async run(ranges: readonly ScanRange[]): Promise<ScanRange[]> {
     const { topic, order, limit, filter: { exactKey } } = this.#options;
     const queue = ranges.filter(isOpen);
-    // Searches the key's partition by Kafka's hash first. The other partitions follow, because clients may use a
-    // different hash.
+    // If the filter requires one key, starts with the partition that Kafka's default partitioner selects for that key.
+    // The other partitions are still searched, because producers may use another partitioner.
     const home = exactKey === null
       ? -1
       : partitionOfKey(encodeUtf8(exactKey), (await this.#cluster.topic(topic)).partitions.length);
@@ -143,7 +148,7 @@ export class SearchStep {
     });
   }
 
-  /** Reads the last window of a range, and takes its last matches. */
+  /** Reads a window of offsets at the end of `range`, and reports up to `wanted` matches, newest first. */
   async #readBackward(range: ScanRange, wanted: number): Promise<void> {
     const { filter, scan, isFull, onMatch } = this.#options;
     const { partition, end } = range;
@@ -170,8 +175,8 @@ export class SearchStep {
     };
     while (isOpen(window)) {
       if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
-        // The records here are larger, so retry with a smaller window. The bytes of this attempt are not counted, so
-        // that the step still makes progress.
+        // The window holds too many bytes, so retry with a smaller one. The bytes of this attempt do not count toward
+        // the step's limit, so that the step still makes progress.
         [this.#window, this.#bytes] = [Math.ceil((end - start) / 16), bytesBefore];
         return await this.#readBackward(range, wanted);
       }

@@ -1,4 +1,4 @@
-/** The search terms for records. */
+/** Builds a record filter from search terms for the key, the value and the headers, and from a filter expression. */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Filter } from "./filter.ts";
@@ -49,7 +49,10 @@ export interface SearchTerms {
 
 type RecordTest = Filter["matches"];
 
-/** The filter for some terms, all of which must match. Throws `UsageError` for an invalid expression. */
+/**
+ * Builds a filter that matches a record only if all given search terms match. Throws `UsageError` for an invalid filter
+ * expression.
+ */
 export async function recordFilter(
   { key, value, header, filter, ignoreCase = false }: SearchTerms,
 ): Promise<Filter> {
@@ -73,7 +76,10 @@ export async function recordFilter(
   };
 }
 
-/** Also finds characters that JSON writers often escape, such as `\u00e9`. */
+/**
+ * Returns a function that tests whether bytes contain `term`. It also matches characters in their JSON-escaped form,
+ * such as `\u00e9`.
+ */
 function textFinder(term: string, ignoreCase: boolean): ReturnType<typeof finderOf> {
   const contains = finderOf(term, ignoreCase);
   if (!/[^ -~]|[<>&'=+]/.test(term)) return contains;
@@ -92,7 +98,7 @@ function unescaped(bytes: Uint8Array): Uint8Array {
 
 const lowerAscii = (byte: number) => byte >= 65 && byte <= 90 ? byte + 32 : byte;
 
-/** Returns a test for bytes that contain a text. */
+/** Returns a function that tests whether bytes contain the text `term`. */
 function finderOf(term: string, ignoreCase: boolean): (bytes: Uint8Array | null | undefined) => boolean {
   const text = ignoreCase ? term.toLowerCase() : term;
   const wanted = encodeUtf8(text);

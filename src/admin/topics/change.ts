@@ -27,7 +27,7 @@ import { operation, OperationError } from "../operation.ts";
 import { boolean, integer, list, mapOf, optional, string, struct, withDefault } from "../schema.ts";
 import { freshTopic, partitionsOf } from "./partitions.ts";
 
-/** The highest accepted number: a typing error must not harm the cluster. */
+/** The maximum partition count that an operation accepts, so that a typing error cannot harm the cluster. */
 const MAX_PARTITIONS = 10_000;
 
 const partitionCount = optional(
@@ -101,7 +101,8 @@ export const cloneTopic = operation({
     caller.demand(TopicRight.CREATE, to);
     const { partitions, replicationFactor } = countsOf(await freshTopic(cluster, topic));
     const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
-      // Omits the lists of throttled replicas, because they belong to running moves of the original topic.
+      // The clone does not get the lists of throttled replicas, because they belong to reassignments of the original
+      // topic.
       .filter(({ source, name }) => source === "topic" && !name.endsWith(".throttled.replicas"));
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
     return await createTopic.run(cluster, { topic: to, partitions, replicationFactor, configs });
@@ -124,7 +125,7 @@ export const alterTopic = operation({
     const action = `change topic "${topic}"`;
     if (changes.length > 0) {
       check(action, await alterConfigs(cluster, { type: ResourceType.TOPIC, name: topic }, changes));
-      // Records the change now, because the configs stay changed even if the next step fails.
+      // Writes the audit log entry now, because the configs stay changed even if adding partitions fails.
       caller.noteChange();
     }
     if (partitions !== undefined) check(action, await growTopic(cluster, topic, partitions));
@@ -148,7 +149,8 @@ export const trimTopic = operation({
     })),
   }),
   async run(cluster, { topic, before, partitions }, caller) {
-    // DELETE on the cluster permits deleting a topic, but deleting its records needs DELETE on the topic.
+    // Checks the DELETE right on the topic itself. The DELETE right on the cluster allows deleting a topic, but not
+    // deleting its records.
     if (!caller.has(TopicRight.DELETE, topic)) {
       throw new BrokerError(`trim topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }

@@ -123,7 +123,10 @@ export async function partitionsOf(
   return indexes.map((partition) => ({ topic, partition }));
 }
 
-/** Whether the client may not describe a topic. Brokers refuse that also for a topic that does not exist. */
+/**
+ * Returns true if the client is not authorized to describe the topic. Brokers return that error whether or not the
+ * topic exists.
+ */
 export async function isHidden(cluster: Cluster, topic: string): Promise<boolean> {
   const { topics } = await cluster.refresh([topic]);
   return topics.some(({ name, errorCode }) =>
@@ -131,7 +134,10 @@ export async function isHidden(cluster: Cluster, topic: string): Promise<boolean
   );
 }
 
-/** Throws `BrokerError` for a hidden topic, where a result without it would be misleading. */
+/**
+ * Throws `BrokerError` if the client is not authorized to describe the topic. Used where a result that silently omits
+ * the topic would be misleading.
+ */
 export async function mustSeeTopic(cluster: Cluster, topic: string): Promise<void> {
   if (!await isHidden(cluster, topic)) return;
   mustSucceed(`topic "${topic}"`, { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED });

@@ -32,7 +32,7 @@ const MAX_BACKOFF_MS = 160;
 /** The timeout for connecting to a controller, including the ApiVersions request. */
 const CONNECT_TIMEOUT_MS = 3_000;
 
-/** A connection that is being opened or is open. */
+/** A connection to a controller, either open or still being opened. */
 interface Link {
   readonly address: Address;
   /** Rejects if the link is closed before the connection is established. */
@@ -43,7 +43,7 @@ interface Link {
 export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
   #link: Link | undefined;
-  /** Retired connections, which only receive the responses to earlier requests. */
+  /** Retired connections. They take no new requests, and stay open only to receive outstanding responses. */
   readonly #left = new Map<Link, ClientConnection>();
   #closed = false;
   readonly #pauses = new Set<() => void>();
@@ -135,7 +135,10 @@ export class ControllerChannel {
     for (const wake of [...this.#pauses]) wake();
   }
 
-  /** The active controller has changed: callers that wait for the old controller retry with the new one. */
+  /**
+   * Handles a change of the active controller: closes the connections to the old one, so that waiting requests are
+   * retried with the new one.
+   */
   #onChange(): void {
     if (this.#closed) return;
     const address = this.#options.controllerAddress();
@@ -188,7 +191,7 @@ export class ControllerChannel {
       giveUp = reject;
       opening.then(resolve, reject);
     });
-    // A waiting caller gets the error. This avoids an unhandled rejection when nobody waits.
+    // Prevents an unhandled rejection if no caller awaits the connection. A caller that awaits it still gets the error.
     connection.catch(() => {});
     return {
       address,
@@ -218,7 +221,7 @@ export class ControllerChannel {
   }
 }
 
-/** Detects NOT_CONTROLLER, which a response has either as its top-level error code or in every one of its results. */
+/** Returns whether a response reports NOT_CONTROLLER, either as its top-level error code or in all of its results. */
 function isNotController(response: unknown): boolean {
   const fields = Object.values(response as Record<string, unknown>);
   if ((response as { errorCode?: number }).errorCode === ErrorCode.NOT_CONTROLLER) return true;

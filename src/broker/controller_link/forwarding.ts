@@ -22,13 +22,15 @@ import type { BrokerContext } from "../context.ts";
  */
 const LEADERLESS_MS = 5_000;
 
-/** A request and its sender. */
+/** A client request to forward, with the context that identifies its sender. */
 export interface Forwarded<A extends Api> {
   readonly request: Decoded<A["request"]>;
   readonly context: RequestContext;
 }
 
-/** Resolves with the controller's response. Rejects with `NetworkError` on timeout. */
+/**
+ * Forwards a request to the active controller and resolves with the response. Rejects with `NetworkError` on timeout.
+ */
 export function forwardToController<A extends Api>(
   { channel, access }: BrokerContext,
   api: A,
@@ -42,7 +44,8 @@ export function forwardToController<A extends Api>(
   }
   return channel.ask(api.name, async (connection, timeoutMs) => {
     if (connection.versionsOf(envelope) === undefined && !access.isRestricted) {
-      // During an upgrade the controller may be an older one, which does not check permissions.
+      // Sends the request without an envelope. During an upgrade, the controller may be an older version that supports
+      // no envelopes and checks no permissions.
       return await connection.send(api, body, { version, timeoutMs });
     }
     return await sendEnvelope(connection, api, { body, context, timeoutMs });

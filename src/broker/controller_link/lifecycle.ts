@@ -15,7 +15,7 @@ import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/mes
 import type { BrokerContext } from "../context.ts";
 import { type Registrant, registrationRequest } from "./registration.ts";
 
-/** The data for the registration. */
+/** The registration data and the services that a {@link BrokerLifecycle} needs. */
 export interface LifecycleOptions
   extends
     Registrant,
@@ -24,14 +24,14 @@ export interface LifecycleOptions
   readonly clusterId: string;
   readonly logDirs: readonly Uuid[];
   /**
-   * Whether the broker may register even if its id was removed from the cluster. True if the broker is new, or was
-   * instructed to join.
+   * Whether the broker may register even if its id was removed from the cluster earlier. True for a new broker, and for
+   * one that was told to join.
    */
   readonly joins?: boolean;
   /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
   readonly previousEpoch: number;
   readonly heartbeatIntervalMs: number;
-  /** How long the controller regards a silent broker as alive. */
+  /** How long the controller considers a broker alive after its last heartbeat. */
   readonly sessionTimeoutMs: number;
   /** Failed log directories (KIP-858), and cordoned ones, which take no new replicas (KIP-1066). */
   readonly directories: () => {
@@ -42,11 +42,14 @@ export interface LifecycleOptions
     /** Log directories with a slow disk. */
     readonly slow: readonly Uuid[];
   };
-  /** The size and traffic of the partitions led here; only called when the controller asks. */
+  /**
+   * Returns the size and throughput of the partitions that this broker leads. Called only when the controller requests
+   * this data.
+   */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
   /** The `storeTerms` field of heartbeats. Default: null. */
   readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
-  /** The broker has an epoch now. */
+  /** Called when the broker has registered and received its broker epoch. */
   readonly onRegistered: () => void;
   /** Called when the controller has accepted a heartbeat. */
   readonly onHeard?: () => void;
@@ -60,14 +63,20 @@ const SHUTDOWN_TIMEOUT_MS = 5_000;
  */
 const FAREWELL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 100;
-/** How long to wait for the metadata record that removes this broker. */
+/**
+ * How long to wait for the local metadata to show that this broker was removed, after the controller reported a stale
+ * broker epoch.
+ */
 const REMOVAL_NEWS_MS = 500;
 /** How often a node that was removed from the cluster tries to register again. */
 const REREGISTER_INTERVAL_MS = 1_000;
 /** The heartbeat interval while a broker waits to be unfenced, or to stop. */
 const FAST_HEARTBEAT_MS = 20;
 
-/** Another live broker with the same id counts as a duplicate after this many session timeouts. */
+/**
+ * If the controller reports a duplicate broker id for longer than this many session timeouts, another running broker
+ * has the id.
+ */
 const DUPLICATE_ID_TIMEOUTS = 1.2;
 
 function idIsTaken(id: number): UsageError {
@@ -84,7 +93,7 @@ export class BrokerLifecycle {
   #stopped = false;
   #leave: (() => void) | undefined;
   #unfenced: (() => void) | undefined;
-  /** The metadata offset in the last heartbeat. */
+  /** The metadata image whose offset was sent in the last heartbeat. */
   #told: MetadataImage;
   /** Ends the pause between two heartbeats. */
   #wake: (() => void) | undefined;
@@ -92,11 +101,14 @@ export class BrokerLifecycle {
   #toldCordoned = "";
   /** The nearly full directories in the last heartbeat. */
   #toldFull = "";
-  /** The send time of the last heartbeat whose response said "unfenced", on the monotonic clock. */
+  /**
+   * The monotonic time at which the last heartbeat was sent, if its response showed this broker as unfenced. Otherwise
+   * -Infinity.
+   */
   #unfencedMs = -Infinity;
   /** Whether an operator removed this node from the cluster while it was running. */
   #isKeptOut = false;
-  /** Whether the controller asks for the loads of partitions. */
+  /** Whether the controller has requested the partition sizes and throughput for the next heartbeat. */
   #mustTellLoads = false;
   /** The last logged problem. */
   #trouble: string | null = null;
@@ -142,7 +154,7 @@ export class BrokerLifecycle {
     this.#wake?.();
   }
 
-  /** Registers again with other endpoints, as the same incarnation. */
+  /** Registers the broker again with new endpoints. The incarnation id stays the same. */
   move(endpoints: readonly EndpointImage[]): void {
     this.#endpoints = endpoints;
     this.#hasMoved = true;
@@ -164,8 +176,8 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
-    // Counts only the time between responses. While the controller hangs, it does not expire the session of this
-    // broker's previous process, so that time must not count.
+    // How long the controller has been reporting a duplicate broker id. Only the pauses between attempts count, because
+    // a hanging controller cannot expire the session of this broker's previous process.
     let rivalMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
@@ -191,7 +203,7 @@ export class BrokerLifecycle {
           return;
         }
         if (response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
-          // The node's log explains what an operator can do.
+          // Retries without logging, because the node logs elsewhere that it was removed and what an operator can do.
           await timers.sleep(REREGISTER_INTERVAL_MS);
           continue;
         }
@@ -220,7 +232,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether this broker still has to register its log directories, after an upgrade has enabled them in the metadata.
+   * True if the metadata version now supports log directories but this broker's registration has none. After such an
+   * upgrade, the broker must register again.
    */
   get #lacksDirectories(): boolean {
     const { metadata: { image }, nodeId } = this.#options;
@@ -235,7 +248,8 @@ export class BrokerLifecycle {
     if (directories().full.join() !== this.#toldFull || this.#hasMoved && !this.#stopping) return;
     const woken = new Promise<void>((resolve) => this.#wake = resolve);
     const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
-    // Changes that arrived during the last heartbeat must be reported, too.
+    // Compares with the image of the last heartbeat, so that changes that arrived during that heartbeat also end the
+    // pause.
     const told = this.#told;
     void metadata.waitFor((image) => this.#isNews(told, image), waitMs).then((hasNews) => {
       if (hasNews) this.#wake?.();
@@ -246,8 +260,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether the controller is waiting for this broker to report `image`. A fenced broker must catch up before it is
-   * unfenced. A stopping broker waits until all other brokers know that it no longer leads any partition (KIP-631).
+   * Returns whether `image` has a change that needs an immediate heartbeat (KIP-631). For example, a fenced broker is
+   * unfenced only after it reports that it has caught up. And a stopping broker can stop only after all other brokers
+   * report that they know its partitions' new leaders.
    */
   #isNews(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
@@ -267,7 +282,7 @@ export class BrokerLifecycle {
     const { channel, nodeId, metadata, heartbeatIntervalMs } = this.#options;
     const isFarewell = this.#stopping;
     const { offline, cordoned, full, slow } = this.#options.directories();
-    // A broker without a working directory cannot lead, so its metadata does not matter.
+    // If all log directories have failed, the broker cannot lead any partition, so it asks to be fenced.
     const isUseless = offline.length > 0 && offline.length === this.#options.logDirs.length;
     this.#toldCordoned = cordoned.join();
     this.#toldFull = full.join();

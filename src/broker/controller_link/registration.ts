@@ -5,7 +5,7 @@ import type { EndpointImage } from "../../metadata/image.ts";
 import type { BrokerRegistrationRequest } from "../../protocol/messages/62_broker_registration.ts";
 import type { SupportedFeature } from "../../server/shared_apis/api_versions.ts";
 
-/** The parts of a registration that do not depend on the broker's id. */
+/** The fields of a broker registration that do not depend on the broker's id. */
 export interface Registrant {
   readonly incarnationId: Uuid;
   readonly rack: string | null;
@@ -15,7 +15,7 @@ export interface Registrant {
   readonly machine?: string | undefined;
 }
 
-/** The parts that come from the cluster and the data directory. */
+/** The fields of a broker registration that come from the cluster and the data directory. */
 export interface RegisteredAs {
   readonly brokerId: number;
   readonly clusterId: string;
@@ -23,8 +23,8 @@ export interface RegisteredAs {
   /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
   readonly previousBrokerEpoch: number;
   /**
-   * Whether the broker may register even if its id was removed from the cluster. True if the broker is new, or was
-   * instructed to join.
+   * Whether the broker may register even if its id was removed from the cluster earlier. True for a new broker, and for
+   * one that was told to join.
    */
   readonly joins: boolean;
 }

@@ -1,6 +1,7 @@
 /**
- * Splits large requests to the controller into parts. Each part becomes one batch of the metadata log, and every node
- * applies a batch in one event loop turn. Related items stay in one part. The responses are merged again.
+ * Splits a large request to the controller into smaller requests, and merges their responses. Each request becomes one
+ * batch in the metadata log, and a node applies a whole batch in one event loop iteration. Related items stay in the
+ * same request.
  */
 
 import { collisionKey } from "../../core/topic_names.ts";
@@ -12,7 +13,7 @@ import {
 } from "../../protocol/messages/37_create_partitions.ts";
 import type { Api, Decoded } from "../../protocol/schema.ts";
 
-/** The number of topics in one part. */
+/** The number of topics after which a large request is split. */
 const TOPICS_PER_PART = 64;
 /**
  * The maximum number of partitions that the controller creates in one request. A larger request is not split, because
@@ -20,18 +21,17 @@ const TOPICS_PER_PART = 64;
  */
 const MAX_PARTITIONS = 10_000;
 
-/** The data for splitting requests. */
+/** The cluster data that is needed to split a request. */
 export interface Cutting {
-  /** The partitions of a topic when the request does not specify them. */
+  /** The partition count for a topic whose request does not specify one. */
   readonly defaultPartitions: number;
-  /** The name of a topic that is given by its id. */
+  /** Returns the name of the topic with this id. */
   readonly nameOf: (topicId: string) => string | undefined;
 }
 
 /**
- * Splits off the topics that exceed the controller's limit. The controller would reject them anyway, and they would
- * delay other requests. `within` is the request without these topics. `beyond` has only these topics, or is null if
- * there are none.
+ * Splits a CreateTopics request at the controller's limit on topics. `within` has the topics up to the limit. `beyond`
+ * has the rest, or is null. The controller would reject the rest anyway, and sending them would delay other requests.
  */
 export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
   if (api.key !== createTopics.key) return [request, null];
@@ -46,7 +46,7 @@ export function withinReach<R>(api: Api, request: R): readonly [within: R, beyon
   return [within!, beyond!.topics.length === 0 ? null : beyond!];
 }
 
-/** The parts of a request, or the request alone. */
+/** Splits a large request into smaller ones. A request that needs no splitting is returned as the only element. */
 export function partsOf<A extends Api>(
   api: A,
   request: Decoded<A["request"]>,

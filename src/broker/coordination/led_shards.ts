@@ -13,7 +13,8 @@ import type { TopicToCreate } from "../auto_topics.ts";
 import type { Partition } from "../replica/partition.ts";
 
 /**
- * Kafka assigns names to partitions by the absolute value of Java's String.hashCode, which is 0 for the smallest int32.
+ * Returns the partition for a name, as Kafka computes it: the absolute value of Java's `String.hashCode`, modulo the
+ * partition count. The smallest int32 maps to partition 0.
  */
 export function partitionForName(name: string, partitionCount: number): number {
   const hash = javaHash(name);
@@ -33,7 +34,7 @@ export interface LedShardsParts<Runner>
   readonly start: (partition: Partition) => Runner;
 }
 
-/** A shard and the partition it lives on. */
+/** A coordinator shard that this broker leads, with its partition. */
 interface Led {
   readonly partition: Partition;
   load(): Promise<void>;
@@ -61,18 +62,21 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     }
   }
 
-  /** Called when a partition takes its role with a delay, after the metadata that assigned the role was applied. */
+  /**
+   * Loads or unloads the shard of a partition that became leader or follower late, after the metadata change was
+   * already applied.
+   */
   onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);
   }
 
-  /** The partition that a name belongs to, or undefined while there is no topic. */
+  /** Returns the partition of the internal topic that `name` maps to, or undefined if the topic does not exist yet. */
   partitionFor(name: string): number | undefined {
     const count = this.#parts.metadata.topic(this.topic)?.partitions.length;
     return count === undefined ? undefined : partitionForName(name, count);
   }
 
-  /** The broker that coordinates a name, or an error code. The internal topic is created when there is none yet. */
+  /** Returns the broker that coordinates `name`, or an error code. Creates the internal topic if it does not exist. */
   async locate(name: string): Promise<NodeId | { readonly errorCode: number }> {
     const { metadata, autoTopics } = this.#parts;
     if (metadata.topic(this.topic) === undefined) {
@@ -90,7 +94,7 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     return leader === undefined || leader === NO_NODE ? null : leader;
   }
 
-  /** The shard of a name if it is led here. */
+  /** Returns the shard for `name`, or undefined if this broker does not lead that shard. */
   shardOf(name: string): Runner | undefined {
     const index = this.partitionFor(name);
     if (index === undefined || this.#parts.replicas.isAwaited(this.topic, index)) return undefined;

@@ -9,9 +9,10 @@ import { BatchCursor } from "../../records/batch.ts";
 import { RecordCursor } from "../../records/record.ts";
 
 /**
- * Calls `visit` for all batches of a log, including transaction markers. Throws when the log cannot be read. Reads
- * beyond the high watermark, because a new leader may not know the high watermark yet. This is safe: either the whole
- * log will be committed, or the leader will soon lose leadership.
+ * Calls `visit` for every batch of a log, including transaction markers. Throws if the log cannot be read.
+ *
+ * It also reads beyond the high watermark, which a new leader may not know yet. This is safe: either the whole log gets
+ * committed, or this broker soon loses the leadership.
  */
 export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => void): Steps<void> {
   const endOffset = log.logEndOffset;

@@ -22,7 +22,7 @@ const LOAD_RETRY_MS = 5_000;
 /** The delay after an error before the shard continues with work that is due. */
 const AFTER_ERROR_MS = 100;
 
-/** `Event` covers all inputs of the shard, including requests. */
+/** Runs one coordinator shard. The type parameter `Event` covers all inputs of the shard, including requests. */
 export abstract class ShardRunner<Event, Request extends { readonly token: number }, Record, Response> {
   readonly #parts: RunnerParts;
   readonly #replies = new Map<number, (response: Response) => void>();
@@ -60,10 +60,10 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   /** The group or transactional id that the argument refers to, for logging; undefined when it refers to several. */
   protected abstract ownerOf(what: Record | Event): string | undefined;
 
-  /** The response to a request that fails as a whole. */
+  /** Builds the error response for a request that fails as a whole. */
   protected abstract refuse(request: Request, errorCode: number): Response;
 
-  /** The number of loaded items, for the log: "groups: 3". */
+  /** Returns the counts of loaded items for a log message, such as `{ groups: 3 }`. */
   protected abstract describe(): { readonly [what: string]: number };
 
   /** Called when these appends are in the log; they are not replicated yet. */
@@ -94,8 +94,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
       // them.
       const isCommitted = this.#unloaded || await partition.replicated(endOffset);
       if (this.#unloaded) return;
-      // The log was not committed: either the disk has failed, or another broker leads and the metadata will soon show
-      // that.
+      // The log could not be committed, so loading is retried later. Either the disk has failed, or another broker is
+      // now the leader and the metadata will soon show that.
       if (!isCommitted) return await this.#loadLater();
       this.#loaded = true;
       this.notice({ type: "loaded" });
@@ -121,7 +121,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     }
   }
 
-  /** Records can be replayed twice without harm. */
+  /** Retries loading after a delay. Replaying the same records again is harmless. */
   async #loadLater(): Promise<void> {
     await this.#parts.timers.sleep(LOAD_RETRY_MS);
     if (!this.#unloaded) void this.load();
@@ -136,7 +136,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     });
   }
 
-  /** This broker no longer leads the partition: all requests are rejected with the corresponding error. */
+  /** Unloads the shard when this broker no longer leads its partition. All requests then get an error response. */
   unload(): void {
     if (this.#unloaded) return;
     this.notice({ type: "unload" });
@@ -145,8 +145,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   /**
-   * Delivers an event to the shard. An event that occurs while effects are running is queued until they are done, so
-   * that appends keep their order. Requests that still reach an unloaded shard are redirected.
+   * Delivers an event to the shard. An event that arrives while another one is being processed is queued, so that
+   * appends keep their order. If the shard is unloaded, a request gets an error that redirects the client.
    */
   protected notice(event: Event | ShardNotice | Request): void {
     this.#events.push(event);
@@ -161,7 +161,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     }
   }
 
-  /** An error only affects the event that caused it. */
+  /** Applies one event to the shard. An exception is logged and affects only this event. */
   #step(event: Event | ShardNotice | Request): void {
     const { type } = event as { readonly type: string };
     try {
@@ -177,7 +177,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         stack: error instanceof Error ? error.stack : undefined,
       });
       if ("token" in (event as object)) this.#answerFailed(event as Request);
-      // Schedules a tick, because effects from before the error are still pending and other deadlines may be due.
+      // Schedules a tick, because the shard may still hold effects from before the error, and other deadlines may be
+      // due.
       this.#arm(this.#parts.clock.monotonicMs() + AFTER_ERROR_MS);
     }
   }
@@ -206,8 +207,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   /**
-   * Keeps one timer for the next deadline. A timer that fires earlier is not replaced, because an extra tick is
-   * harmless.
+   * Sets the shard's single timer to `deadlineMs`. An existing timer that fires earlier is kept, because an extra tick
+   * is harmless.
    */
   #arm(deadlineMs: number): void {
     if (deadlineMs === Infinity || this.#timerAtMs <= deadlineMs || this.#unloaded) return;

@@ -32,7 +32,7 @@ export interface KeyValue {
   readonly value: Uint8Array | null;
 }
 
-/** The shard that owns the records. */
+/** The callbacks through which a {@link ShardWriter} reaches the shard whose records it writes. */
 export interface WrittenShard<Record> {
   isUnloaded(): boolean;
   encode(record: Record): KeyValue;
@@ -43,14 +43,14 @@ export interface WrittenShard<Record> {
   notice(event: ShardNotice): void;
 }
 
-/** A batch is closed at about this size, if `max.message.bytes` allows as much. */
+/** The maximum size of one batch. A lower `max.message.bytes` takes precedence. */
 const MAX_BATCH_BYTES = 512 * 1024;
 
 export class ShardWriter<Record> {
   readonly #parts: RunnerParts;
   readonly #shard: WrittenShard<Record>;
   readonly #builder = new BatchBuilder();
-  /** Appends that wait for the end of the event loop turn, or for earlier appends. */
+  /** Queued appends. They are written after the current event loop iteration, or when the write in progress is done. */
   #queued: ShardAppend<Record>[] = [];
   #isWriting = false;
 
@@ -59,7 +59,10 @@ export class ShardWriter<Record> {
     this.#shard = shard;
   }
 
-  /** Records of the same turn of the event loop are written together, because a write costs far more than a record. */
+  /**
+   * Queues appends for writing. All records of one event loop iteration are written together, because each write has a
+   * high fixed cost.
+   */
   write(appends: readonly ShardAppend<Record>[]): void {
     for (const append of appends) this.#queued.push(append);
     if (!this.#isWriting) void this.#writeQueued();
@@ -75,7 +78,7 @@ export class ShardWriter<Record> {
     try {
       while (this.#queued.length > 0) {
         await this.#parts.timers.yield();
-        // An unloaded shard has already refused its requests.
+        // Skips the write if the shard was unloaded. Its pending requests have already received an error.
         if (this.#shard.isUnloaded()) return;
         const queued = this.#queued;
         this.#queued = [];
@@ -121,7 +124,8 @@ export class ShardWriter<Record> {
           const refusal = this.#flush(whole, transaction);
           whole = [];
           before = this.#builder.mark();
-          // The batch with earlier records of this append was not written, so the remaining records are skipped.
+          // If the flushed batch held earlier records of this append and failed, the append fails too, and its
+          // remaining records are skipped.
           if (index > 0) errorCode = refusal;
           if (errorCode !== ErrorCode.NONE) break;
         }
@@ -136,7 +140,10 @@ export class ShardWriter<Record> {
     if (transaction !== undefined) this.#builder.reset({});
   }
 
-  /** The bytes of a record; null when it cannot be encoded, because a value is too large for its field. */
+  /**
+   * Encodes a record. Logs an error and returns null if encoding fails, as it does when a value is too large for its
+   * field.
+   */
   #encode(record: Record): KeyValue | null {
     try {
       return this.#shard.encode(record);
@@ -152,18 +159,23 @@ export class ShardWriter<Record> {
     }
   }
 
-  /** Whether a record fits into the batch with the previous records. An oversized batch would fail all of them. */
+  /**
+   * Returns whether `record` fits into the current batch. An oversized batch would be rejected with all its records.
+   */
   #fits(record: KeyValue, timestamp: number): boolean {
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#parts.partition.log.config.maxMessageBytes);
     return this.#builder.count === 0 ||
       this.#builder.uncompressedBytesWith({ timestamp, ...record }) <= maxBytes;
   }
 
-  /** Writes the last batch of these appends. Returns the error code of the log, or NONE. */
+  /**
+   * Builds the current batch and writes it to the log. `appends` are the appends that end in this batch. Returns the
+   * log's error code, or NONE.
+   */
   #flush(appends: readonly ShardAppend<Record>[], transaction: ShardTransaction | undefined): number {
     const batch = this.#builder.build();
     this.#builder.reset();
-    // The cast is safe: the log created this guard, and the caller of the append passed it on.
+    // The cast is safe: the guard was created by the partition's log, and the shard only passed it through.
     const guard = transaction?.guard as VerificationGuard | null | undefined;
     return this.#write(appends, (partition) => partition.append(batch, { origin: "coordinator", guard }));
   }
@@ -174,12 +186,15 @@ export class ShardWriter<Record> {
     this.#write([append], (partition) => partition.appendMarker(batch, { transactionVersion }));
   }
 
-  /** Returns the error code with which the log rejects the write, or NONE. */
+  /**
+   * Writes to the partition through `append`, and reports the result of `appends` to the shard. Returns NONE, or the
+   * error code if the write was rejected.
+   */
   #write(appends: readonly ShardAppend<Record>[], append: (partition: Partition) => AppendResult): number {
     const { partition, logger } = this.#parts;
     let errorCode: number = ErrorCode.NOT_COORDINATOR;
     if (partition.isLeader && !partition.hasEnoughInSync) {
-      // As for producers with acks=all: records that cannot be committed now are refused, and clients retry.
+      // Rejects the write if too few replicas are in sync, as for a producer with acks=all. The client will retry.
       errorCode = appendErrorToResponse(ErrorCode.NOT_ENOUGH_REPLICAS);
     } else if (partition.isLeader) {
       const result = append(partition);

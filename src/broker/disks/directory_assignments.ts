@@ -24,7 +24,7 @@ export interface DirectoryAssignmentsParts extends Pick<BrokerContext, "channel"
 }
 
 const RETRY_MS = 500;
-/** The same batch size as in Kafka. */
+/** The maximum number of assignments per request, the same as in Kafka. */
 const MAX_PER_REQUEST = 2_000;
 
 interface Assignment {
@@ -81,7 +81,10 @@ export class DirectoryAssignments {
     if (this.#pending.size > 0 && !this.#isSending && !this.#stopped) void this.#sendAll();
   }
 
-  /** The directory to report; null when the metadata are right or the replica is not here. */
+  /**
+   * Returns the directory assignment to report for a partition. Returns null if the metadata already has the right
+   * directory, or if this broker has no replica.
+   */
   #assignmentOf(topic: TopicImage | undefined, index: number): Assignment | null {
     const partition = topic?.partitions[index];
     const at = partition?.replicas.indexOf(this.#parts.broker().id as never) ?? -1;
@@ -117,7 +120,7 @@ export class DirectoryAssignments {
     return batch;
   }
 
-  /** Resolves with false if the batch must be retried. */
+  /** Sends one AssignReplicasToDirs request. Resolves with false if the batch must be retried. */
   async #send(batch: readonly Assignment[]): Promise<boolean> {
     const { channel, logger, broker } = this.#parts;
     const { id: brokerId, epoch: brokerEpoch } = broker();
@@ -134,7 +137,7 @@ export class DirectoryAssignments {
       logger.debug("the controller rejected the assignment of replicas to directories", {
         reason: errorInfo(errorCode).name,
       });
-      // Older feature levels have no directory ids.
+      // UNSUPPORTED_VERSION is not retried: it means that the cluster's metadata version has no directory ids yet.
       return errorCode === ErrorCode.UNSUPPORTED_VERSION;
     } catch (error) {
       logger.debug("failed to report the directories of replicas to the controller", {

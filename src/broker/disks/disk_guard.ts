@@ -15,19 +15,19 @@ export interface DiskGuardParts {
   readonly logger: Logger;
   /** `log.reserved.disk.bytes`, read at each check because it can change; 0 turns the guard off. */
   readonly reservedBytes: () => number;
-  /** A disk has become nearly full, or has room again. */
+  /** Called when a disk becomes nearly full, and when it has free space again. */
   readonly onChange?: () => void;
 }
 
 interface Guarded {
   readonly directory: string;
   isFull: boolean;
-  /** How many bytes may be appended before the next check. */
+  /** How many more bytes producers may append before the free space must be checked again. */
   trustedBytes: number;
 }
 
 const LOOK_INTERVAL_MS = 250;
-/** The largest fraction of a disk that is reserved, which matters for small disks. */
+/** The reserve is at most this fraction of the disk's size. This limit matters for small disks. */
 const LARGEST_PART = 1 / 20;
 /** Producers may continue once the free space exceeds the reserve by this factor. */
 const RESUME_FACTOR = 1.25;
@@ -60,7 +60,7 @@ export class DiskGuard {
     return !guarded.isFull;
   }
 
-  /** Whether producers are refused in a directory. */
+  /** Returns whether the directory's disk is nearly full, so that produce requests are rejected. */
   isFull(directory: string): boolean {
     return this.#directories.get(directory)?.isFull === true;
   }
@@ -75,8 +75,8 @@ export class DiskGuard {
     try {
       const { totalBytes, freeBytes } = disk.space(directory);
       const reserved = Math.min(reservedBytes(), totalBytes * LARGEST_PART);
-      // Between two checks, producers may use at most half of the space above the reserve, or a quarter of the
-      // reserve.
+      // Until the next check, producers may append half of the free space above the reserve, or a quarter of the
+      // reserve if that is more.
       guarded.trustedBytes = Math.max((freeBytes - reserved) / 2, reserved / 4);
       const wasFull = guarded.isFull;
       guarded.isFull = reserved > 0 && freeBytes < (wasFull ? reserved * RESUME_FACTOR : reserved);

@@ -18,7 +18,7 @@ export interface LogMovesParts extends Pick<BrokerContext, "config" | "logger" |
   readonly logs: LogManager;
 }
 
-/** A copy that is not complete yet. */
+/** The unfinished copy of a replica that is moving to another log directory (a future replica, KIP-113). */
 export interface FutureReplica {
   readonly log: PartitionLog;
   readonly directory: string;
@@ -26,7 +26,10 @@ export interface FutureReplica {
   readonly offsetLag: number;
 }
 
-/** A placeholder as long as a real id. Used to check that the directory name for a topic is not too long. */
+/**
+ * A placeholder with the length of a real id, used to check that the directory name of a future replica is not too
+ * long.
+ */
 const ANY_ID = "0".repeat(32);
 
 export class LogMoves {
@@ -50,7 +53,7 @@ export class LogMoves {
     });
   }
 
-  /** Continues the moves that the last process did not finish. */
+  /** Resumes the moves that were unfinished when the broker last stopped. */
   start(): void {
     this.#mover.start();
   }
@@ -59,7 +62,7 @@ export class LogMoves {
     this.#mover.stop();
   }
 
-  /** The incomplete copies of one partition, or of all partitions. */
+  /** Returns all future replicas on this broker: the unfinished copies of replicas that are moving. */
   futures(): FutureReplica[] {
     const { logs } = this.#parts;
     return logs.futures.all().map((log) => ({
@@ -96,8 +99,8 @@ export class LogMoves {
 }
 
 /**
- * Reads the limits of moves from the current configs: their rate, and the number of parallel moves (by default one per
- * directory).
+ * Returns the limits for moves between log directories: the byte rate, and the number of parallel moves (default: one
+ * per directory). Both follow config changes.
  */
 export function moveLimits(config: BrokerConfig, clock: Clock, directories: number) {
   return {

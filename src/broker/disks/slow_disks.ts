@@ -1,6 +1,6 @@
 /**
- * Detects log directories with slow syncs, which are typical for disks that are about to fail. Leaders there would
- * delay producers, so the controller is informed and moves leadership to replicas in sync.
+ * Detects log directories whose disk syncs are slow, which often happens before a disk fails. A leader on such a disk
+ * would delay producers. So the broker informs the controller, which moves leadership to other in-sync replicas.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -13,7 +13,7 @@ export interface SlowDisksParts {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** `log.dir.slow.ms`, read at each check; 0 turns this off. */
+  /** Returns `log.dir.slow.ms`, which is read at each check. 0 disables the detection of slow disks. */
   readonly slowMs: () => number;
   /** Called when a disk becomes slow or recovers. */
   readonly onChange: () => void;
@@ -25,7 +25,7 @@ const RECOVERY_MS = 30_000;
 
 export class SlowDisks {
   readonly #parts: SlowDisksParts;
-  /** The slow directories by path, with the time since which each has been fast again. */
+  /** Maps the path of each slow directory to the time at which a slow sync was last seen there. */
   readonly #slow = new Map<string, number>();
   readonly #timer: Timer;
 

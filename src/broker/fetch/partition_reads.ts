@@ -21,7 +21,7 @@ type Reader = Pick<
   "isReplica" | "mayReadFollowers" | "readCommitted" | "endOf" | "onFetch" | "onAhead" | "detour"
 >;
 
-/** The reader, its position and its limits. */
+/** The options for reading one partition: who reads, from which replica, and how many bytes. */
 export interface PartitionReadOptions {
   readonly reader: Reader;
   /** The local replica, leader or follower. */
@@ -39,7 +39,7 @@ export interface PartitionRead {
   /** The local replica, whether or not it was read. */
   readonly replica: Partition | undefined;
   readonly errorCode: number;
-  /** The offset at which reading ended or would have ended: the log end offset for followers. */
+  /** The offset up to which this reader may read. For a follower, this is the log end offset. */
   readonly readableTo: number;
   readonly highWatermark: number;
   readonly lastStableOffset: number;
@@ -51,15 +51,15 @@ export interface PartitionRead {
     | null;
   /** The broker to read from instead (KIP-392); -1 for none. */
   readonly preferredReadReplica: number;
-  /** The follower gets no records now, because of the quota (KIP-73). */
+  /** Whether the follower gets no records because the replication quota is exceeded (KIP-73). */
   readonly isThrottled: boolean;
-  /** Whether the records are only in remote storage; they may be loading or already loaded. */
+  /** Whether the requested records are only in remote storage. They may still be loading. */
   readonly isStored: boolean;
   /** Null when there is nothing to return. */
   readonly records: RecordsSource | null;
 }
 
-/** Reads a partition; a promise when its bytes have to come from a file. */
+/** Reads one partition for a Fetch. Returns a promise if the records must first be loaded from a file. */
 export function readPartition(
   broker: BrokerContext,
   wanted: FetchedPartition,
@@ -96,15 +96,18 @@ export function readPartition(
     checkEpochs: reader.isReplica,
   });
   if (read.kind === "cold") return read.load().then((loaded) => finish(found, reader, loaded, wanted));
-  // Avoids "out of range" if this broker may have lost leadership. A new leader may have these records, and the error
-  // would make the consumer jump to another offset.
+  // Returns NOT_LEADER_OR_FOLLOWER instead of OFFSET_OUT_OF_RANGE if this broker may have lost leadership. The new
+  // leader may have the records, and OFFSET_OUT_OF_RANGE would make the consumer reset its offset.
   const isDoubtful = read.kind === "offset-out-of-range" && !broker.isInTouch();
   return isDoubtful
     ? refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica)
     : finish(found, reader, read, wanted);
 }
 
-/** Whether the records are only in remote storage. Followers see only the log on disk. */
+/**
+ * Returns whether the fetch offset must be read from remote storage. Always false for followers, which read only the
+ * local log.
+ */
 function isStored(
   { tier }: Partition,
   { fetchOffset }: FetchedPartition,
@@ -114,8 +117,8 @@ function isStored(
 }
 
 /**
- * Returns the records that have already arrived from remote storage, or null if the next records are on the local disk.
- * This function never waits. The fetch request does the waiting, as it does at the end of a log.
+ * Returns the records that are already loaded from remote storage, or null if the requested offset is on the local
+ * disk. It never waits for a load; the fetch request waits instead, as it does for new records.
  */
 function readStored(
   partition: Partition,
@@ -142,8 +145,8 @@ function readStored(
 }
 
 /**
- * Returns the local replica if it is the leader or a follower that may serve the request. Otherwise returns the reason
- * for the rejection.
+ * Returns the local replica if it may serve the request, as the leader or as a follower. Otherwise returns an error
+ * code.
  */
 function servingReplica(
   { replicas }: BrokerContext,
@@ -166,11 +169,13 @@ function finish(
   read: ReadRecords | ReadRefused,
   wanted: FetchedPartition,
 ): PartitionRead {
-  // Clients retry after this error, until another replica leads or the damage is repaired.
+  // Reports a storage error or corrupt data as KAFKA_STORAGE_ERROR. Clients retry on this error until another replica
+  // leads or the log is repaired.
   if (read.kind === "storage-error" || read.kind === "corrupt-message") {
     return refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition);
   }
-  // The records may have been deleted from the local disk in the meantime.
+  // Returns an empty result instead of an error if the records are now only in remote storage. They may have been
+  // deleted locally during the read.
   if (read.kind !== "records" && isStored(partition, wanted, reader)) return describe(partition, reader);
   if (read.kind !== "records") return refusedRead(outOfRange(partition, wanted), partition);
   const { records } = read;
@@ -185,7 +190,10 @@ function finish(
   };
 }
 
-/** While batches are missing, the markers of aborted transactions may be missing too. */
+/**
+ * Serves a read_committed fetch from a damaged log, but only if no batch is transactional. The log may lack abort
+ * markers, so aborted records could look committed.
+ */
 function withoutTransactions(described: PartitionRead, records: RecordsSource): PartitionRead {
   const bytes = new Uint8Array(records.byteLength);
   records.writeTo(bytes);
@@ -194,7 +202,10 @@ function withoutTransactions(described: PartitionRead, records: RecordsSource): 
     : { ...described, records: new BorrowedBytes(bytes, () => {}) };
 }
 
-/** A follower may not have these records yet; the client should retry. */
+/**
+ * Chooses the error code for an offset outside the log. A follower may just not have the records yet, so it can return
+ * the retriable OFFSET_NOT_AVAILABLE.
+ */
 function outOfRange(partition: Partition, { currentLeaderEpoch, fetchOffset }: FetchedPartition): number {
   return !partition.isLeader && currentLeaderEpoch < 0 && fetchOffset > partition.log.logEndOffset
     ? ErrorCode.OFFSET_NOT_AVAILABLE

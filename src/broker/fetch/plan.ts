@@ -1,6 +1,6 @@
 /**
- * The partitions that a Fetch request reads: either those that it lists, or those of its session after the request's
- * changes are applied.
+ * Determines which partitions a Fetch request reads: those that it lists, or those of its fetch session after the
+ * request has updated the session.
  */
 
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
@@ -27,7 +27,7 @@ export interface FetchPlan {
 /** The first version that names topics by id. */
 const FIRST_TOPIC_ID_VERSION = 13;
 
-/** Resolves a request into a plan, or into the error code that makes the client begin a new session. */
+/** Returns the fetch plan for a request, or an error code that makes the client start a new fetch session. */
 export function planFetch(
   broker: BrokerContext,
   request: FetchRequest,
@@ -92,8 +92,8 @@ function name(session: FetchSession, one: FetchedPartition): void {
     known.lastFetchedEpoch = one.lastFetchedEpoch;
     known.logStartOffset = one.logStartOffset;
     known.maxBytes = one.maxBytes;
-    // A follower has not stored the records of the last response if it had to flush or truncate its log, or if it has a
-    // new epoch.
+    // Forces the partition into the next response to a follower. The follower may have discarded the last response,
+    // because it had to flush or truncate its log or got a new epoch.
     if (session.links.isFollower) known.toldLogStartOffset = -1;
   }
   session.links.name(known ?? one);

@@ -16,7 +16,7 @@ export function readsNearby(config: BrokerConfig): boolean {
   return config.get("replica.selector.class")?.endsWith(RACK_AWARE) === true;
 }
 
-/** Whether this is a leader in another rack than the consumer's. */
+/** Returns whether this broker leads the partition and is in a different rack than the consumer (`rackId`). */
 export function isFarFrom(metadata: MetadataCache, { leading, state }: Partition, rackId: string): boolean {
   return leading !== null && rackId !== "" && metadata.image.brokers.get(state.leader)?.rack !== rackId;
 }

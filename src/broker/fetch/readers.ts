@@ -1,4 +1,6 @@
-/** The two kinds of reader: consumers and followers. This file contains all differences between them in a Fetch. */
+/**
+ * The two kinds of Fetch senders: consumers and followers. All differences in how a Fetch treats them are in this file.
+ */
 
 import { NO_NODE, type NodeId, nodeId } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -11,23 +13,26 @@ import { isFarFrom, preferredReadReplica, readsNearby } from "./read_replicas.ts
 import type { FetchedPartition } from "./session.ts";
 import type { FetchPlace } from "./watch.ts";
 
-/** The isolation level that hides the records that open transactions hold back (KIP-98). */
+/** The value of the isolation level `read_committed`, which hides records from the last stable offset on (KIP-98). */
 const READ_COMMITTED = 1;
 /** The first version with the consumer's rack (KIP-392). */
 const FIRST_RACK_VERSION = 11;
 
 /**
- * The maximum size of a consumer's response, even if the client allows more (Kafka's default: 50 MB). It is limited
- * because other requests wait while the response is passed to the operating system.
+ * The maximum size of a fetch response to a consumer, even if the client allows more (Kafka's default is 50 MB). Other
+ * requests must wait while a response is handed to the operating system.
  */
 const RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
- * The maximum number of response bytes that are copied through memory. Up to this size, a response is assembled in the
- * buffer of the previous response.
+ * The maximum number of bytes of one response that are copied in memory instead of being sent from a file. A response
+ * up to this size reuses the buffer of the previous response.
  */
 export const COPIED_BYTES = 3.5 * 1024 * 1024;
 
-/** The result when a reader gets no records of a partition. */
+/**
+ * The reason why a fetch returns no records for a partition: the follower is throttled, or the consumer should read
+ * from another replica.
+ */
 export interface Detour {
   /** The follower has to wait, because of the quota (KIP-73). */
   readonly isThrottled?: true;
@@ -37,7 +42,7 @@ export interface Detour {
 
 /** The sender of a Fetch. */
 export interface FetchReader {
-  /** Whether this is replication: a follower copies the log as it is. */
+  /** Whether the reader is a follower, which copies the log unchanged. */
   readonly isReplica: boolean;
   /** Whether followers may serve this reader (KIP-392). */
   readonly mayReadFollowers: boolean;
@@ -47,25 +52,31 @@ export interface FetchReader {
   readonly readCommitted: boolean;
   /** The maximum size of a response, whatever the request allows. */
   readonly maxBytes: number;
-  /** The maximum number of response bytes that may be copied through memory now. */
+  /** The current limit on the bytes of a response that are copied in memory instead of being sent from a file. */
   readonly copiedBytes: number;
   /** Called for every request. */
   onRequest(): void;
   mayRead(topic: string): boolean;
-  /** Where reading ends. */
+  /** Returns the offset up to which this reader may read the partition. */
   endOf(partition: Partition): number;
-  /** The place where the reader waits for records at `fetchOffset`. */
+  /** Returns the partition's wait list in which this reader waits for records at `fetchOffset`. */
   placeAt(partition: Partition, fetchOffset: number): FetchPlace;
-  /** Checks a new request, and stores the reader state that it reports. Returns an error code, or NONE. */
+  /**
+   * Validates the fetch of one partition, and records the progress that a follower reports in it. Returns an error
+   * code, or NONE.
+   */
   onFetch(partition: Partition, wanted: FetchedPartition): number;
   /**
    * Called when the reader has records that the partition lacks. Returns whether the reader must retry instead of
    * truncating its log.
    */
   onAhead(partition: Partition): boolean;
-  /** The result when the reader may not read; otherwise null. `isFirst` is false after a wait. */
+  /**
+   * Returns a {@link Detour} if the reader must not get records of this partition now, otherwise null. `isFirst` is
+   * false when the request is read again after waiting.
+   */
   detour(partition: Partition, wanted: FetchedPartition, isFirst: boolean): Detour | null;
-  /** Whether a follower may become the preferred read replica. */
+  /** Returns whether a later fetch might redirect this reader to a follower in its rack (KIP-392). */
   mayComeToPrefer(partition: Partition): boolean;
   /** Called with the number of record bytes that the reader receives. */
   onGiven(partition: Partition, bytes: number): void;
@@ -77,12 +88,15 @@ export function readerOf(broker: BrokerContext, request: FetchRequest, context: 
     : new ConsumerReader(broker, request, context);
 }
 
-/** Whether the reader is a replica. */
+/** Returns whether a Fetch request comes from a follower rather than a consumer. */
 export function isFollower({ replicaId, replicaState }: FetchRequest): boolean {
   return replicaId >= 0 || replicaState.replicaId >= 0;
 }
 
-/** Reads replicated records, or only committed ones, with the permission to read the topic. */
+/**
+ * The fetch rules for a consumer. It needs READ on the topic, and reads up to the high watermark, or up to the last
+ * stable offset with read_committed.
+ */
 class ConsumerReader implements FetchReader {
   readonly isReplica = false;
   readonly wantsHighWatermark = false;
@@ -90,7 +104,7 @@ class ConsumerReader implements FetchReader {
   readonly readCommitted: boolean;
   readonly #broker: BrokerContext;
   readonly #context: RequestContext;
-  /** Empty when unknown. */
+  /** The consumer's rack, or "" if it is unknown. */
   readonly #rackId: string;
 
   constructor(broker: BrokerContext, request: FetchRequest, context: RequestContext) {
@@ -108,7 +122,10 @@ class ConsumerReader implements FetchReader {
     return Math.min(RESPONSE_BYTES, config.get("fetch.max.bytes"), quotas.maxFetchBytes(this.#context));
   }
 
-  /** Smaller while other clients do not read their responses. */
+  /**
+   * The limit on response bytes that are copied in memory. It is lower while other clients leave their responses
+   * unread.
+   */
   get copiedBytes(): number {
     return Math.min(COPIED_BYTES, this.#context.connection.answerBytes ?? COPIED_BYTES);
   }
@@ -151,8 +168,8 @@ class ConsumerReader implements FetchReader {
 }
 
 /**
- * A follower as a reader. It needs a permission on the cluster, reads the leader's log to its end, and reports its own
- * progress.
+ * The fetch rules for a follower. It needs CLUSTER_ACTION on the cluster, reads up to the leader's log end offset, and
+ * reports its replication progress.
  */
 class FollowerReader implements FetchReader {
   readonly isReplica = true;
@@ -164,7 +181,7 @@ class FollowerReader implements FetchReader {
   readonly #broker: BrokerContext;
   readonly #context: RequestContext;
   readonly #id: NodeId;
-  /** The epoch of its broker; -1 when unknown (KIP-903). */
+  /** The broker epoch of the follower; -1 if it is unknown (KIP-903). */
   readonly #brokerEpoch: number;
 
   constructor(broker: BrokerContext, request: FetchRequest, context: RequestContext) {
@@ -174,7 +191,7 @@ class FollowerReader implements FetchReader {
     this.#id = nodeId(replicaState.replicaId >= 0 ? replicaState.replicaId : replicaId);
     this.#brokerEpoch = replicaState.replicaEpoch;
     this.readCommitted = isolationLevel === READ_COMMITTED;
-    // The follower serves consumers itself, so it needs the high watermark.
+    // With rack-aware reads, followers serve consumers too, so they need each new high watermark at once.
     this.wantsHighWatermark = readsNearby(broker.config);
   }
 

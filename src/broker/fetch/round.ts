@@ -1,4 +1,4 @@
-/** All reads of one Fetch request at one moment, within the limits that it sets. */
+/** One round of a Fetch: reads each partition of the request once, within the request's byte limits. */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -11,7 +11,7 @@ import type { Partition } from "../replica/partition.ts";
 import { type PartitionRead, readPartition, refusedRead } from "./partition_reads.ts";
 import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
 
-/** Reading this many partitions again may take a millisecond. */
+/** From this number of partitions on, reading a request again after a wait may take a millisecond. */
 const MANY_PARTITIONS = 32;
 
 /** A request, its sender and its partitions. */
@@ -20,13 +20,13 @@ export interface Fetch {
   readonly context: RequestContext;
   readonly plan: FetchPlan;
   readonly reader: FetchReader;
-  /** The bytes that an early response needs; at most the size of a full response. */
+  /** The number of bytes at which the response is sent without further waiting. Never more than `maxBytes`. */
   readonly minBytes: number;
   /** The maximum size of the response. */
   readonly maxBytes: number;
 }
 
-/** The facts about a request that are known before anything is read. */
+/** Builds the {@link Fetch} for a request: its reader and its effective byte limits. */
 export function fetchOf(
   broker: BrokerContext,
   request: FetchRequest,
@@ -39,24 +39,23 @@ export function fetchOf(
   return { request, context, plan, reader, maxBytes, minBytes };
 }
 
-/** The result of the reads. */
+/** The result of reading each partition of a Fetch once. */
 export interface Round {
   readonly partitions: readonly FetchedPartition[];
-  /** One for each of the partitions. */
+  /** The result for each entry of `partitions`, in the same order. */
   readonly reads: readonly PartitionRead[];
   readonly bytes: number;
   /** Whether the response must be sent at once: it has an error, a diverging log, or records from remote storage. */
   readonly urgent: boolean;
-  /** Whether records are on their way from remote storage. */
+  /** Whether records are still being loaded from remote storage. */
   readonly isComing: boolean;
-  /** Whether the response is full, whatever is appended meanwhile. */
+  /** Whether the response has reached its size limits, so that waiting for more records would not help. */
   readonly isFull: boolean;
 }
 
 /**
- * Reads the partitions one after the other, because the records of each partition leave less room for the next. After a
- * wait the request is processed again, with `isFirst` false. A single partition is read without yielding, unless its
- * records must be loaded.
+ * Reads the partitions sequentially, because each read reduces the bytes left for the next. `isFirst` is false when the
+ * request is read again after waiting. A single partition is read synchronously, unless its records must be loaded.
  */
 export function readRound(
   broker: BrokerContext,
@@ -82,7 +81,8 @@ function* readAll(
   what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
 ): Steps<Round> {
   const count = what.partitions.length;
-  // Yields first, so that each request starts in its own event loop turn. The same event may have woken many requests.
+  // Yields before a large request is read again. One append may wake many requests, and each should run in its own
+  // event loop iteration.
   if (!what.isFirst && count > MANY_PARTITIONS) yield broker.platform.timers.yield();
   for (let index = 0; index < count; index++) {
     if (index > 0) yield;
@@ -107,12 +107,18 @@ export function hasMovedOn(broker: BrokerContext, { plan, reader }: Fetch, round
   );
 }
 
-/** Whether a follower needs the response at once; a new high watermark alone can wait. */
+/**
+ * Returns whether a follower needs an immediate response: there are new records, or this broker no longer leads the
+ * partition. A new high watermark alone is not urgent.
+ */
 function hasMore(partition: Partition | undefined, { fetchOffset }: FetchedPartition): boolean {
   return partition?.isLeader !== true || partition.log.logEndOffset > fetchOffset;
 }
 
-/** Whether the next fetch of the session must check a partition that has not changed since. */
+/**
+ * Returns whether a partition must be read again even if it does not change, because this read was throttled or has
+ * something to report.
+ */
 export function isLeftOver(wanted: FetchedPartition, read: PartitionRead): boolean {
   return read.isThrottled || hasNews(wanted, read);
 }
@@ -141,7 +147,10 @@ class RoundBuilder implements Round {
   isComing = false;
   /** Whether a read left records behind because the response was full. */
   #isCut = false;
-  /** The number of reads that returned all available records, so that more may follow. */
+  /**
+   * The number of partitions that were read to their end. New records in these partitions could still be added to the
+   * response.
+   */
   #exhausted = 0;
   readonly #broker: BrokerContext;
   readonly #fetch: Fetch;
@@ -210,8 +219,9 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * Makes the next fetch of the session read the partitions that were left out. A follower lists the other partitions
-   * again in its next request. A consumer that does not list them gets the same values again.
+   * Updates the fetch session after a read, so that the next fetch revisits a partition that has unread records. A
+   * partition whose records went to a follower is skipped until the follower lists it again. A consumer that does not
+   * list the partition gets the same result again.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
     const links = this.#fetch.plan.session?.links;
@@ -222,7 +232,8 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * Whether the next response to a consumer may change, or must be repeated, even if nothing changes on this broker.
+   * Returns whether a consumer's next fetch must read this partition again even if the partition does not change, for
+   * example to repeat an error.
    */
   #mayDifferNext({ replica, errorCode, divergingEpoch, preferredReadReplica }: PartitionRead): boolean {
     return replica === undefined || errorCode !== ErrorCode.NONE || divergingEpoch !== undefined ||
@@ -231,8 +242,8 @@ class RoundBuilder implements Round {
 }
 
 /**
- * Treats a remainder below one percent of the limit as zero. To fill it, each remaining partition would have to be
- * searched for a small batch, perhaps on disk.
+ * Returns the remaining bytes of a response, or 0 if less than one percent of the limit remains. Filling such a small
+ * rest would mean searching every other partition for a small batch, perhaps on disk.
  */
 function whatIsLeft(bytes: number, limitBytes: number): number {
   return bytes < limitBytes / 100 ? 0 : bytes;

@@ -20,7 +20,7 @@ export interface FetchedPartition {
   logStartOffset: number;
   maxBytes: number;
   toldHighWatermark: number;
-  /** -1 while the next response must contain the partition, changed or not. */
+  /** The log start offset that was last sent to the client. -1 forces the partition into the next response. */
   toldLogStartOffset: number;
   /** Whether the current request lists this partition. Only then is the follower state in this entry up to date. */
   isNamed: boolean;
@@ -36,7 +36,7 @@ export const INITIAL_EPOCH = 0;
 /** Sessions that are unused for this long may be evicted for new ones. */
 const EVICTABLE_AFTER_MS = 120_000;
 
-/** The client of the session, and how it names partitions. */
+/** The kind of a fetch session: whether it identifies topics by id, and whether its client is a follower. */
 export interface SessionKind {
   readonly usesTopicIds: boolean;
   readonly isFollower: boolean;
@@ -46,15 +46,18 @@ export class FetchSession {
   readonly id: number;
   /** Whether its partitions are named by topic id. */
   readonly usesTopicIds: boolean;
-  /** By {@link sessionKey}. */
+  /** The partitions of the session, keyed by {@link sessionKey}. */
   readonly partitions = new Map<string, FetchedPartition>();
   nextEpoch = 1;
   lastUsedMs: number;
-  /** The partitions with changes for the client. */
+  /** Tracks which partitions have changed since the client's last response. */
   readonly links: SessionLinks;
   /** Settles when the current read for a request of this session is done; null while no read is in progress. */
   reading: Promise<void> | null = null;
-  /** Everything else that the responses to a consumer depend on. */
+  /**
+   * The inputs besides the partitions that affect a consumer's responses, such as its isolation level, rack and
+   * permissions.
+   */
   #view: readonly unknown[] = [];
   #lastOrder = 0;
 
@@ -82,7 +85,10 @@ export class FetchSession {
     partition.order = ++this.#lastOrder;
   }
 
-  /** Checks all partitions again when something else has changed, such as the client's permissions. */
+  /**
+   * Marks all partitions as changed if `view` differs from the last request's. `view` lists the other inputs of a
+   * response, such as the client's permissions.
+   */
   lookFrom(view: readonly unknown[]): void {
     const before = this.#view;
     this.#view = view;
@@ -132,12 +138,15 @@ export class FetchSessions {
     this.#sessions.delete(id);
   }
 
-  /** A session by its id, in whatever epoch. */
+  /** Returns the session with this id, without checking its epoch. */
   find(id: number): FetchSession | undefined {
     return this.#sessions.get(id);
   }
 
-  /** The session of an incremental fetch, or the error code that makes the client start over. */
+  /**
+   * Returns the session for an incremental fetch and advances its epoch. If the id or epoch is invalid, returns an
+   * error code that makes the client start a new session.
+   */
   use(id: number, epoch: number, options: { usesTopicIds: boolean; nowMs: number }): FetchSession | number {
     const session = this.#sessions.get(id);
     if (session === undefined) return ErrorCode.FETCH_SESSION_ID_NOT_FOUND;

@@ -67,8 +67,9 @@ class SessionLink implements FetchWaiter {
   }
 
   /**
-   * Handles a change that occurs while no request waits. One notification is enough until the consumer fetches again.
-   * The consumer may never fetch again, because a session outlives its connection.
+   * Handles a partition change while no fetch is waiting. A consumer's session then stops listening to the partition,
+   * because one notification is enough until the next fetch. That fetch may never come, because a session outlives its
+   * connection.
    */
   #onMissed(isUrgent: boolean): void {
     if (this.#links.isFollower) return;
@@ -79,7 +80,7 @@ class SessionLink implements FetchWaiter {
 
 export class SessionLinks {
   readonly isFollower: boolean;
-  /** The partitions that the next fetch must check, if they are named. */
+  /** The partitions that have changed. The next fetch reads those whose `isNamed` is true. */
   readonly #changed = new Set<FetchedPartition>();
   /** Whether more records became readable for a consumer after its last fetch, while no request was waiting. */
   hasMissed = false;
@@ -91,7 +92,7 @@ export class SessionLinks {
     this.isFollower = isFollower;
   }
 
-  /** The request names this partition. */
+  /** Records that the current request lists this partition, so that it is read. */
   name(one: FetchedPartition): void {
     one.isNamed = true;
     this.#changed.add(one);
@@ -102,25 +103,29 @@ export class SessionLinks {
     this.#changed.add(one);
   }
 
-  /** A follower was given records of a partition. */
+  /**
+   * Records that a follower was sent records of this partition. The partition is not read again until the follower
+   * lists it.
+   */
   give(one: FetchedPartition): void {
     one.isNamed = false;
   }
 
-  /** The fetch that waits for one of these partitions; the next request of the session supersedes it. */
+  /** The fetch request that is currently waiting on this session, or null. The session's next request replaces it. */
   get waiting(): FetchWatch | null {
     return this.#waiting;
   }
   set waiting(watch: FetchWatch | null) {
     this.#waiting = watch;
     if (watch === null || this.isFollower) return;
-    // A partition that has already reported a change may change again.
+    // Listens again to the changed partitions. They stopped notifying the session after their first change, but the
+    // waiting fetch needs later changes too.
     for (const one of this.#changed) this.#links.get(one)?.begin();
   }
 
   /**
-   * Called before a partition is read. From now on, the partition reports new changes through `place`. `place` is
-   * looked up for each read, because the partition may not have been on this broker when the client added it.
+   * Subscribes the session to changes of a partition, just before the partition is read. The wait list `place` is
+   * passed for every read, because the partition may have arrived on this broker after the client added it.
    */
   listen(wanted: FetchedPartition, place: FetchPlace | undefined): void {
     this.#changed.delete(wanted);
@@ -132,15 +137,15 @@ export class SessionLinks {
     else this.#links.set(wanted, new SessionLink(this, wanted, place));
   }
 
-  /** The partitions that a new request must check. */
+  /** Starts a new request of the session, and returns the partitions that it must read. */
   begin(): FetchedPartition[] {
     this.hasMissed = false;
     return this.toRead();
   }
 
   /**
-   * The changed partitions, except those whose records were sent to a follower and are not confirmed yet. A consumer
-   * gets its partitions in the order of earlier responses.
+   * Returns the changed partitions, except those whose last records a follower has not confirmed yet. For a consumer
+   * they are sorted by `order`, so that recently served partitions come last.
    */
   toRead(): FetchedPartition[] {
     const found: FetchedPartition[] = [];

@@ -30,12 +30,18 @@ export class WaitingFetches {
     this.#unreadableBytes += bytes;
   }
 
-  /** A new leader's whole log becomes readable to waiting fetches once the high watermark reaches its end. */
+  /**
+   * Called when this replica becomes leader. If the high watermark is below the log end, the whole log counts as bytes
+   * that waiting fetches cannot read yet.
+   */
   onLeader(log: PartitionLog): void {
     if (log.highWatermark < log.logEndOffset) this.#unreadableBytes = log.sizeBytes;
   }
 
-  /** The high watermark has moved from `before`, and the last stable offset from `stableBefore`. */
+  /**
+   * Notifies the waiting consumers that the high watermark has advanced. `before` is the old high watermark, and
+   * `stableBefore` the old last stable offset.
+   */
   onHighWatermark(log: PartitionLog, before: number, stableBefore: number): void {
     const { highWatermark, logEndOffset } = log;
     let bytes = this.#unreadableBytes;
@@ -55,13 +61,15 @@ export class WaitingFetches {
     this.committedReaders.onReadable(stableBytes);
   }
 
-  /** The log was truncated or is offline: consumers see that in their next response. */
+  /**
+   * Notifies the waiting consumers that the log was truncated or went offline. Their next response shows the change.
+   */
   onLogChanged(): void {
     this.readers.onMoved();
     this.committedReaders.onMoved();
   }
 
-  /** Records have arrived from remote storage, or an error, which must be reported. */
+  /** Wakes the consumers that wait for remote storage, because records have arrived or the read has failed. */
   onStored(): void {
     this.storedReaders.finish();
   }

@@ -1,6 +1,6 @@
 /**
- * The purgatory of Fetch: one small object for each waiting request. Partitions report appended bytes to it. It
- * finishes once, when there are enough bytes, a partition has changed, or the time is up.
+ * The Fetch purgatory: each waiting request has one small watch object, to which partitions report appended bytes. A
+ * watch finishes once: when enough bytes are readable, when a partition's state changes, or on timeout.
  */
 
 import type { Timer, Timers } from "../../platform/platform.ts";
@@ -12,15 +12,18 @@ export interface FetchWaiter {
    * consumer's.
    */
   readonly isWaiting: boolean;
-  /** `bytes` more can be read. */
+  /** Called when `bytes` more bytes have become readable in the partition. */
   onReadable(bytes: number): void;
   /** The high watermark or the log start offset has moved; the next response contains it. */
   onMoved(): void;
-  /** Another change, which must be reported at once. */
+  /** Ends the wait, because of a change that the client must learn about at once. */
   finish(): void;
 }
 
-/** Notifies watches of new data. Each partition has one FetchPlace for its readers and another for its followers. */
+/**
+ * A wait list of fetches at one partition; it notifies them of new data. A partition has separate lists for consumers
+ * and for followers.
+ */
 export class FetchPlace {
   readonly #watches = new Set<FetchWaiter>();
 
@@ -31,7 +34,7 @@ export class FetchPlace {
     return count;
   }
 
-  /** The number of listeners, including sessions without a request. */
+  /** The number of registered waiters, including fetch sessions that have no waiting request. */
   get listeners(): number {
     return this.#watches.size;
   }
@@ -44,14 +47,14 @@ export class FetchPlace {
     this.#watches.delete(watch);
   }
 
-  /** `bytes` more can be read. */
+  /** Notifies all waiters that `bytes` more bytes have become readable. */
   onReadable(bytes: number): void {
     if (this.#watches.size === 0) return;
     // A satisfied watch removes itself from the set, which a Set allows during iteration.
     for (const watch of this.#watches) watch.onReadable(bytes);
   }
 
-  /** The high watermark or the log start offset has moved. */
+  /** Notifies all waiters that the high watermark or the log start offset has moved. */
   onMoved(): void {
     if (this.#watches.size === 0) return;
     for (const watch of this.#watches) watch.onMoved();
@@ -71,7 +74,10 @@ export interface FetchWait {
   readonly maxWaitMs: number;
   /** Whether the waiting replica needs a new high watermark at once. */
   readonly wantsHighWatermark?: boolean;
-  /** Finish at the end of the turn, so that everything appended by one request is in one response. */
+  /**
+   * Whether to finish in a microtask instead of at once, so that all batches of one produce request go into one
+   * response.
+   */
   readonly atEndOfTurn?: boolean;
 }
 
@@ -95,7 +101,7 @@ export class FetchWatch implements FetchWaiter {
     this.#timer = timers.after(wait.maxWaitMs, () => this.finish());
   }
 
-  /** `bytes` more can be read. */
+  /** Counts `bytes` newly readable bytes, and ends the wait once there are enough. */
   onReadable(bytes: number): void {
     this.#missingBytes -= bytes;
     if (this.#missingBytes <= 0) this.#satisfied();

@@ -43,7 +43,10 @@ const ofBroker: Partial<Record<GroupConfigName, readonly [BrokerConfigName, Limi
   ]],
 };
 
-/** A group's own config, or else that of the broker, or else the default. */
+/**
+ * Returns the value of a group config: the group's own override if it has one, otherwise the matching broker config,
+ * otherwise the default.
+ */
 export function groupValue<Name extends GroupConfigName>(
   { config, overrides }: { readonly config: BrokerConfig; readonly overrides: Overrides | undefined },
   name: Name,
@@ -60,14 +63,14 @@ export function groupValue<Name extends GroupConfigName>(
   return Math.min(Math.max(parsed.value as number, min!), max!) as Value;
 }
 
-/** Settings of a shard's groups beside the broker's configs. */
+/** Settings for the groups of a shard that do not come from the broker's configs. */
 interface ShardSettings {
   readonly overridesOf?: (groupId: string) => Overrides | undefined;
   /** The largest record that the shard's log accepts now. */
   readonly maxRecordBytes?: () => number;
 }
 
-/** The settings of a shard's groups. */
+/** Builds the configuration for the groups of one shard from the broker's configs and from `settings`. */
 export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}): GroupConfig {
   const { overridesOf = () => undefined, maxRecordBytes = () => config.get("message.max.bytes") } = settings;
   const timesOf = (type: "consumer" | "share"): GroupTimes => {
@@ -97,7 +100,7 @@ export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}
     },
     minSessionTimeoutMs: config.get("group.min.session.timeout.ms"),
     maxSessionTimeoutMs: config.get("group.max.session.timeout.ms"),
-    // This value changes when a second node joins.
+    // A getter, because the initial rebalance delay changes when a second node joins the cluster.
     get initialRebalanceDelayMs() {
       return config.get("group.initial.rebalance.delay.ms");
     },

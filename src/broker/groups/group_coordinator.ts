@@ -38,7 +38,10 @@ export class GroupCoordinator {
     });
   }
 
-  /** Loads the shards that this broker now leads and unloads the others. Called after the replicas are updated. */
+  /**
+   * Handles a metadata change: notes when subscription patterns may match other topics, and removes the offsets of
+   * deleted topics.
+   */
   onMetadata(change: MetadataChange): void {
     const gone: DeletedTopic[] = [];
     let isOther = change.security;
@@ -59,7 +62,10 @@ export class GroupCoordinator {
     for (const shard of [...this.shards]) yield shard.onTopicsDeleted(topics);
   }
 
-  /** Counts the changes after which patterns may match other topics. */
+  /**
+   * A counter that increases when topics are created or deleted, or permissions change. Subscription patterns may then
+   * match other topics.
+   */
   get topicsVersion(): number {
     return this.#topicsVersion;
   }
@@ -91,8 +97,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Logs the stored groups that are kept but not served. Does so once, after this broker has loaded all the logs that
-   * it leads.
+   * Logs a warning about stored records that this broker keeps but does not support, such as those of streams groups.
+   * Waits until all shards on this broker are loaded, and does not repeat the same warning.
    */
   #tellKept(): void {
     const shards = [...this.shards];
@@ -133,7 +139,7 @@ export class GroupCoordinator {
   }
 }
 
-/** The first few of many names, for a log line. */
+/** Joins names for a log line, and shortens a long list with "and N more". */
 function shortened(names: readonly (string | number)[]): string {
   const more = names.length - MAX_NAMES;
   return names.slice(0, MAX_NAMES).join(", ") + (more > 0 ? ` and ${more} more` : "");

@@ -30,7 +30,7 @@ const GROUP_METADATA = 2;
 const keys = new ByteWriter(1024);
 const values = new ByteWriter(1024);
 
-/** The bytes belong to the writer, and are valid until the writer is used again. */
+/** Encodes an int16 prefix followed by a message. The returned bytes are valid only until `writer` is used again. */
 function encode<M extends Message>(
   writer: ByteWriter,
   prefix: number,
@@ -44,10 +44,15 @@ function encode<M extends Message>(
   return writer.written;
 }
 
-/** The types of the records of streams groups, by Kafka's numbers: each key starts with the group id. */
+/**
+ * The range of Kafka's record type numbers for streams groups. The key of each such record starts with the group id.
+ */
 const KEPT_TYPES = { first: 17, last: 23, ofMembers: [19, 21, 22] };
 
-/** Copies the bytes, because the record's key and value are views into a part of the log. */
+/**
+ * Decodes a streams group record, which is kept but not served; returns null for any other type. The key is copied,
+ * because it is a view into a buffer of the log.
+ */
 function keptRecordOf(key: Uint8Array, value: Uint8Array | null): KeptRecord | null {
   const reader = new ByteReader(key);
   const prefix = reader.readInt16();
@@ -61,7 +66,7 @@ function keptRecordOf(key: Uint8Array, value: Uint8Array | null): KeptRecord | n
   };
 }
 
-/** The messages of a type of record whose key and value have only version 0. */
+/** A record type whose key and value have only version 0: its type number and its two message schemas. */
 interface RecordType {
   readonly prefix: number;
   readonly key: Message;
@@ -73,7 +78,10 @@ const typesByPrefix = new Map<number, RecordType & { readonly type: string }>(
   Object.entries(recordTypes).map(([type, messages]) => [messages.prefix, { ...messages, type }]),
 );
 
-/** The bytes are valid until the next record is encoded. The caller must ensure that key and value match the type. */
+/**
+ * Encodes the key and value of a record of `type`; the caller must ensure that they match that type. The bytes are
+ * valid until the next record is encoded.
+ */
 export function encodeRecord(type: RecordType, { key, value }: { key: unknown; value: unknown }): KeyValue {
   return {
     key: encode(keys, type.prefix, type.key, 0, key as never),
@@ -91,7 +99,10 @@ function decodeRecord(prefix: number, key: ByteReader, value: Uint8Array | null)
   } as unknown as GroupRecord;
 }
 
-/** The bytes of a record, in the versions that Kafka 4.4 writes; valid until the next record is encoded. */
+/**
+ * Encodes a record of `__consumer_offsets` in the versions that Kafka 4.4 writes. The bytes are valid until the next
+ * record is encoded.
+ */
 export function encodeGroupRecord(record: GroupRecord): KeyValue {
   if (record.type === "offsetCommit") {
     const { key, value, valueVersion } = record;

@@ -25,7 +25,7 @@ import { decodeGroupRecord, encodeGroupRecord } from "./group_records.ts";
 
 /** The counters of all groups of a broker. */
 export class GroupCounters {
-  /** Rebalances in which all members have joined. */
+  /** The number of rebalances that completed their join phase. */
   rebalances = 0;
   /** Offsets that were written to the log. */
   offsetCommits = 0;
@@ -46,7 +46,7 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
   readonly shard: GroupShard;
   readonly #parts: GroupRunnerParts;
   readonly #tooLarge = new Repeats();
-  /** The types of skipped records, by Kafka's numbers. */
+  /** Kafka's type numbers of the unknown records that were skipped while loading the log. */
   readonly unknownTypes = new Set<number>();
 
   constructor(parts: GroupRunnerParts) {

@@ -11,7 +11,10 @@ import { groupRequestContext } from "./request_context.ts";
 type MemberApi = "joinGroup" | "syncGroup" | "heartbeat" | "leaveGroup";
 type WithoutContext<Request> = Request extends unknown ? Omit<Request, "context"> : never;
 
-/** The response of the group's shard, or the result of `refuse`. */
+/**
+ * Authorizes a group member's request and sends it to the group's shard. If the request cannot be delivered, `refuse`
+ * builds the error response.
+ */
 export function askForMember<T extends GroupResponse>(
   broker: BrokerContext,
   asked: WithoutContext<Extract<ShardRequest, { readonly type: MemberApi }>>,

@@ -3,7 +3,10 @@
 import type { GroupRequestContext } from "../../coordinator/group/types.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 
-/** The client's address is written as Kafka does, because DescribeGroups shows it: "/127.0.0.1". */
+/**
+ * Builds the sender information for the group coordinator. The host has Kafka's format, such as "/127.0.0.1", because
+ * DescribeGroups shows it.
+ */
 export function groupRequestContext(
   { apiVersion, clientId, connection }: RequestContext,
 ): GroupRequestContext {

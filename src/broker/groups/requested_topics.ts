@@ -1,4 +1,6 @@
-/** Splits the topics of a commit into those that exist and may be read, and errors for the rest. */
+/**
+ * Checks the topics of an offset commit: separates the existing, authorized partitions from those that get an error.
+ */
 
 import type { Uuid } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -7,7 +9,7 @@ import { TopicRight } from "../../security/acl/rights.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
-/** The offsets of a topic, for each kind of commit request. */
+/** The fields of a topic entry that OffsetCommit and TxnOffsetCommit requests have in common. */
 interface RequestedTopic {
   readonly name: string;
   readonly topicId: Uuid;
@@ -16,7 +18,10 @@ interface RequestedTopic {
 
 type AnsweredTopic = OffsetCommitResponse["topics"][number];
 
-/** The existing topics and partitions, and the errors for the others. */
+/**
+ * Splits the topics of a commit into `known` (existing and authorized partitions) and `refused` (error results for the
+ * rest).
+ */
 export function splitTopics<Topic extends RequestedTopic>(
   broker: BrokerContext,
   request: { readonly topics: readonly Topic[] },
@@ -49,7 +54,7 @@ export function splitTopics<Topic extends RequestedTopic>(
   return { known, refused };
 }
 
-/** Refuses all partitions of a topic. */
+/** Builds a result that gives every partition of the topic the same error code. */
 export function refuseTopic({ name, topicId, partitions }: RequestedTopic, errorCode: number): AnsweredTopic {
   return {
     name,
@@ -58,14 +63,15 @@ export function refuseTopic({ name, topicId, partitions }: RequestedTopic, error
   };
 }
 
-/** Combines the results for one topic. */
+/** Merges the coordinator's results with the error results, so that the partitions of one topic share an entry. */
 export function merge(
   answered: readonly AnsweredTopic[],
   refused: readonly AnsweredTopic[],
 ): AnsweredTopic[] {
   const topics = answered.map((topic) => ({ ...topic, partitions: [...topic.partitions] }));
   const keyOf = ({ name, topicId }: AnsweredTopic) => `${topicId}/${name}`;
-  // The other results of a topic are merged into its first result.
+  // Maps each topic to its first entry in the response. The list is reversed, because the last duplicate key wins in a
+  // Map.
   const byKey = new Map(topics.toReversed().map((topic) => [keyOf(topic), topic]));
   for (const topic of refused) {
     const first = byKey.get(keyOf(topic));

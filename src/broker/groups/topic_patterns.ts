@@ -14,7 +14,7 @@ export interface InvalidPattern {
   readonly problem: string;
 }
 
-/** The names of the topics of each pattern, in their order. */
+/** Returns the sorted names of the topics that match each pattern, or the first invalid pattern. */
 export function* matchTopics(
   broker: BrokerContext,
   patterns: readonly string[],

@@ -1,12 +1,15 @@
 /**
  * Produce (0): appends one record batch to each of the named partitions.
  *
- * Served from v3; advertised from v0, because old librdkafka assumes that a broker with a higher minimum does not
- * support compression (KAFKA-18659). v13+: topics by id (KIP-516). v10+: the current leader in the response (KIP-951).
- * acks 0: no response, and an error closes the connection; 1: appended on this broker; all (-1): on every in-sync
- * replica. With `flush.messages=1` acks 1 and all also wait for the disk. The records of a transaction pass a gate,
- * which checks with the transaction's coordinator (KIP-890). A long request yields to other requests between two
- * partitions; the next request of the connection waits until everything is appended.
+ * Versions: served from v3, but advertised from v0, because old librdkafka otherwise assumes that the broker does not
+ * support compression (KAFKA-18659). v10+: the response names the current leader (KIP-951). v13+: topics by id
+ * (KIP-516).
+ *
+ * With acks=0 there is no response, and an error closes the connection. acks=1 waits for the append on this broker, and
+ * acks=all (-1) for every in-sync replica. With `flush.messages=1`, both also wait for the disk.
+ *
+ * Transactional records are first verified with the transaction coordinator (KIP-890). A long request yields to other
+ * requests between partitions, but the next request on its connection waits until everything is appended.
  */
 
 import { andThen, isSteps, type Steps } from "../../core/work/steps.ts";
@@ -24,7 +27,7 @@ import { admitTransaction, topicNameIn } from "../transactions/produce_gate.ts";
 
 type Answer = ProduceResponse | typeof NO_RESPONSE;
 
-/** A response whose results may still change. */
+/** A Produce response under construction. Its partition results may still change while the request waits. */
 interface Answers {
   readonly responses: { name: string; topicId: string; partitionResponses: PartitionResult[] }[];
 }
@@ -43,12 +46,12 @@ export function produceHandler(broker: BrokerContext): Handler {
   }, { advertisedMin: 0, overlap: "same" });
 }
 
-/** Whether there is a single batch, and no transaction. Most requests are like that. */
+/** Returns whether the request has exactly one batch and is not transactional. This is the most common case. */
 function hasOneBatch({ transactionalId, topicData }: ProduceRequest): boolean {
   return transactionalId === null && topicData.length === 1 && topicData[0]!.partitionData.length === 1;
 }
 
-/** Appends the only batch of a request, at once unless it must be prepared. */
+/** Appends the batch of a single-batch request. This is synchronous unless the batch needs preparation first. */
 function appendOnly(
   broker: BrokerContext,
   attempt: Attempt,
@@ -61,7 +64,7 @@ function appendOnly(
   });
 }
 
-/** Appends one batch after the other. */
+/** Appends the batches of a request one by one, and yields between them. */
 function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | Promise<Answer>> {
   const { request, context } = unadmitted;
   const admissions = request.transactionalId === null
@@ -76,7 +79,7 @@ function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | 
     for (const data of topic.partitionData) {
       if (isBegun) yield;
       isBegun = true;
-      // The bytes of the request were released when the connection closed.
+      // Stops if the connection has closed, because the buffer that holds the request was released then.
       if (context.connection.closed) return NO_RESPONSE;
       const appended = appendBatch(broker, topicNameIn(topic, broker, context), data, attempt);
       partitionResponses.push(isSteps(appended) ? yield* appended : appended);
@@ -109,7 +112,10 @@ function refuseAll(request: ProduceRequest, { connection }: RequestContext) {
   return refusalOf(produce, request, { errorCode, errorMessage: null });
 }
 
-/** The response once everything is appended; a promise when it must wait for replicas or the disk. */
+/**
+ * Builds the response after all batches are appended. Returns a promise if the response must wait for replicas or for
+ * the disk.
+ */
 function answerTo(
   broker: BrokerContext,
   { request, context, waits }: Attempt,
@@ -140,7 +146,7 @@ async function answerAfter(
   return tellLeaders(broker, response, context);
 }
 
-/** A client that sent its request to the wrong broker gets the current leader (KIP-951). */
+/** Adds the current leader to each partition result that failed because this broker is not the leader (KIP-951). */
 function tellLeaders(broker: BrokerContext, response: Answers, context: RequestContext): ProduceResponse {
   if (context.apiVersion < FIRST_LEADER_VERSION) return response;
   let leaders: CurrentLeaders | undefined;

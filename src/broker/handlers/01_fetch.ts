@@ -37,7 +37,10 @@ type Answer = FetchResponse | Promise<FetchResponse>;
 type Topic = FetchResponse["responses"][number];
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** No client waits longer; a larger number is a mistake that would only hold memory. */
+/**
+ * Upper limit for a request's `maxWaitMs`. No real client waits longer, and a mistaken larger value would only keep the
+ * request in memory.
+ */
 const MAX_WAIT_MS = 15 * 60 * 1000;
 
 /** The first version whose clients know KAFKA_STORAGE_ERROR. */
@@ -50,8 +53,8 @@ export function fetchHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Processes the requests of a session one after the other. In parallel they could return the same partition twice, or
- * answer a follower's older request with newer state.
+ * Handles a Fetch request. Requests of the same session run one at a time. In parallel they could return a partition
+ * twice, or answer a follower's older request with newer state.
  */
 function answer(
   broker: BrokerContext,
@@ -60,7 +63,8 @@ function answer(
 ): Answer | Steps<Answer> {
   if (request.isRepair) return answerRepair(broker, request, context);
   const session = broker.fetchSessions.find(request.sessionId);
-  // Responses are sent in request order, so a waiting request would block this response.
+  // Ends the wait of the session's previous request. Responses are sent in request order, so that request would block
+  // this one's response.
   if (session?.nextEpoch === request.sessionEpoch) session.links.waiting?.finish();
   const reading = session?.reading ?? null;
   if (reading !== null) return answerAfter(reading, () => answer(broker, request, context));
@@ -72,7 +76,7 @@ function answer(
   return andThen(first, (round) => answerOrWait(broker, incoming, round));
 }
 
-/** Responds after the records for an earlier request of the session have been read. */
+/** Waits until the session's previous request has finished reading, then handles this request. */
 function* answerAfter(reading: Promise<void>, next: () => Answer | Steps<Answer>): Steps<Answer> {
   yield reading;
   const work = next();
@@ -108,13 +112,17 @@ function answerOrWait(broker: BrokerContext, fetch: Fetch, round: Round): Answer
   return waitThenAnswer(broker, fetch, round);
 }
 
-/** As in Kafka, the request does not control how long it waits for remote storage. */
+/**
+ * Returns how long the fetch may wait. As in Kafka, a wait for remote storage uses `remote.fetch.max.wait.ms` instead
+ * of the request's value.
+ */
 function maxWaitMs({ config }: BrokerContext, { request }: Fetch, { isComing }: Round): number {
   return isComing ? config.get("remote.fetch.max.wait.ms") : Math.min(request.maxWaitMs, MAX_WAIT_MS);
 }
 
 /**
- * Waits, then reads a final round and responds. The final round reads either the changed partitions or all partitions.
+ * Waits for more records, then reads the partitions again and responds. An incremental fetch reads only the changed
+ * partitions again.
  */
 function waitThenAnswer(broker: BrokerContext, fetch: Fetch, first: Round): Promise<FetchResponse> {
   const { context, plan, reader } = fetch;
@@ -136,7 +144,7 @@ function waitThenAnswer(broker: BrokerContext, fetch: Fetch, first: Round): Prom
     const watch = new FetchWatch(places, wait, broker.platform.timers, () => {
       takeBack();
       leave();
-      // This runs inside another request's append, so errors must not escape.
+      // This callback may run inside another request's append, so it must not throw.
       try {
         const partitions = links !== undefined && plan.incremental ? links.toRead() : plan.partitions;
         const work = read(broker, fetch, { partitions, isFirst: false });
@@ -173,7 +181,8 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     if (read.isThrottled) session?.links.change(wanted);
     if (plan.incremental && !hasNews(wanted, read)) continue;
     countRead(broker, fetch.reader, wanted, read);
-    // A follower that must truncate its log first ignores the rest of the response.
+    // After a diverging epoch, the offsets do not count as sent, because the follower truncates its log and ignores the
+    // rest of the response.
     const isTaken = read.divergingEpoch === undefined;
     wanted.toldHighWatermark = isTaken ? read.highWatermark : -1;
     wanted.toldLogStartOffset = isTaken ? read.logStartOffset : -1;
@@ -208,8 +217,8 @@ function countRead(
 }
 
 /**
- * Consumers before v6 may not know the error code for a failed disk. As in Kafka, they get an error that makes them
- * look up the leader.
+ * Replaces KAFKA_STORAGE_ERROR for consumers before v6, which may not know that code. As in Kafka, they get
+ * NOT_LEADER_OR_FOLLOWER, which makes them refresh their metadata.
  */
 function errorCodeFor({ apiVersion }: RequestContext, errorCode: number): number {
   return errorCode === ErrorCode.KAFKA_STORAGE_ERROR && apiVersion < FIRST_WITH_STORAGE_ERROR

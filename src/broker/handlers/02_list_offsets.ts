@@ -70,8 +70,8 @@ export function listOffsetsHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Finds duplicate partitions, which are rejected as in Kafka. Each lookup may read the disk, and this limits a request
- * to one lookup per existing partition.
+ * Finds the partitions that a request lists more than once. As in Kafka, they are rejected. Each lookup may read the
+ * disk, so a request gets at most one lookup per partition.
  */
 function partitionsAskedTwice(request: ListOffsetsRequest): ReadonlySet<string> {
   const seen = new Set<string>();
@@ -112,8 +112,8 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
   const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
   const answer = (position: Position | number): Answer => {
-    // A new leader does not know its predecessor's high watermark yet; its own may be lower than the offsets that
-    // clients have already seen (KIP-207).
+    // Returns a retriable error until a new leader's high watermark has caught up. Before that, it may be lower than
+    // offsets that clients have already seen (KIP-207).
     if (isBehind && (timestamp === LATEST || position === nowhere)) return refuse(notYet(asked.context));
     return typeof position === "number"
       ? refuse(position)
@@ -123,7 +123,9 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   return found instanceof Promise ? found.then(answer) : answer(found);
 }
 
-/** Clients before v5 do not know that an offset may not be available yet. */
+/**
+ * Returns the error code for an offset that is not available yet. Clients before v5 do not know OFFSET_NOT_AVAILABLE.
+ */
 function notYet({ apiVersion }: RequestContext): number {
   return apiVersion >= 5 ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
 }
@@ -137,7 +139,9 @@ function readableEnd(partition: Partition, { replicaId, isolationLevel }: ListOf
   return isolationLevel === 1 ? partition.lastStableOffset : partition.highWatermark;
 }
 
-/** Only a search for a timestamp has to wait. */
+/**
+ * Finds the offset for a timestamp or a special timestamp value. Returns a promise only if the log must be searched.
+ */
 function lookUp(
   partition: Partition,
   timestamp: Long,
@@ -172,18 +176,21 @@ async function search(partition: Partition, timestamp: Long): Promise<TimestampS
   const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
   if (stored !== null) return stored;
   const local = await offsetForTimestamp(log, timestamp);
-  // Searches again if the log start offset has moved. A segment that was deleted from the local disk meanwhile is
-  // missed by both searches.
+  // Searches again if the local log start offset has moved. A segment that was deleted locally in the meantime could
+  // have been missed by both the remote and the local search.
   return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
 }
 
-/** The result for a start or end offset. */
+/** Builds the result for a known offset, with the leader epoch at that offset and no timestamp. */
 function startOf({ log, tier }: Partition, offset: number): Position {
   const isStored = tier !== null && offset < log.logStartOffset;
   return { timestamp: -1, offset, leaderEpoch: isStored ? tier.epochAt(offset) : log.epochs.epochAt(offset) };
 }
 
-/** Remote storage may have to be read first; a timeout counts as a failure. */
+/**
+ * Runs the lookup `look` once the partition's remote storage state is loaded. Returns an error code if remote storage
+ * fails or times out.
+ */
 async function lookUpInStore(
   { platform, config }: BrokerContext,
   partition: Partition,
@@ -197,7 +204,10 @@ async function lookUpInStore(
   return await within(platform.timers, timeoutMs, found) ?? ErrorCode.REQUEST_TIMED_OUT;
 }
 
-/** Ignores records that consumers may not read yet; returns an error code when the log cannot be read. */
+/**
+ * Converts the result of a timestamp search. A match at or after `end` counts as not found, because the client may not
+ * read it yet. A read failure becomes an error code.
+ */
 function below(end: number, found: TimestampSearch): Position | number {
   if (found === "storage-error") return ErrorCode.KAFKA_STORAGE_ERROR;
   if (found === "corrupt-message") return ErrorCode.CORRUPT_MESSAGE;

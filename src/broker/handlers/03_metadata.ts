@@ -52,7 +52,7 @@ export function metadataHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** The result for a topic that contains only an error code. */
+/** Builds a topic entry of the response that has an error code and no partitions. */
 function refuse(errorCode: number, topic: Pick<Topic, "name" | "topicId">): Topic {
   return { ...topic, errorCode, isInternal: false, partitions: [] };
 }
@@ -95,7 +95,7 @@ function missingTopics(broker: BrokerContext, request: MetadataRequest, context:
   return [...names];
 }
 
-/** The requested topics, without duplicates. */
+/** Describes the requested topics, each only once. */
 function* describeTopics(
   broker: BrokerContext,
   request: MetadataRequest,
@@ -120,7 +120,7 @@ function* describeTopics(
   return topics.filter((topic) => topic !== null);
 }
 
-/** The response without its topics. */
+/** Builds the Metadata response from the described `topics`, the live brokers and the cluster's data. */
 function answerWith(
   broker: BrokerContext,
   request: MetadataRequest,
@@ -158,8 +158,8 @@ function withOperations({ access }: BrokerContext, topic: Topic, context: Reques
 }
 
 /**
- * Returns a predicate that is true for the first occurrence of a topic. Duplicates are not described again, so that a
- * response cannot be larger than the metadata.
+ * Returns a predicate that is true only the first time it sees a topic. Skipping duplicates keeps a response from
+ * growing larger than the cluster's whole metadata.
  */
 function firstTimes(): (topic: RequestedTopic) => boolean {
   const names = new Set<string>();

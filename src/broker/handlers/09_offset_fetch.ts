@@ -1,6 +1,6 @@
 /**
- * OffsetFetch (9): the committed positions of groups. Up to v7 one group; v8+ several (KIP-709); v10 topics by id.
- * v7+: requireStable holds back offsets of undecided transactions (KIP-447).
+ * OffsetFetch (9): returns the committed offsets of groups. Up to v7 a request has one group, from v8 several
+ * (KIP-709). v7+: `requireStable` withholds the offsets of open transactions (KIP-447). v10: topics by id.
  */
 
 import type { OffsetFetchGroup, OffsetFetchGroupResult } from "../../coordinator/group/types.ts";
@@ -90,7 +90,8 @@ async function fetchGroup(
 }
 
 /**
- * Replaces topic ids with names in the request, and names with ids in the response. Unknown ids get their error here.
+ * Fetches a group's offsets for a request that identifies topics by id. The group coordinator uses names, so ids are
+ * translated both ways. An unknown id gets UNKNOWN_TOPIC_ID.
  */
 async function fetchGroupById(
   broker: BrokerContext,
@@ -106,7 +107,7 @@ async function fetchGroupById(
   const answer = await fetchGroup(broker, { group: { ...group, topics }, requireStable, context });
   const named = answer.topics.flatMap((topic) => {
     const topicId = broker.metadata.topic(topic.name ?? "")?.id;
-    // In this version, a list of all offsets omits deleted topics, because they have no id.
+    // Omits deleted topics, because this response version identifies topics by id and their ids are no longer known.
     return topicId === undefined ? [] : [{ ...topic, topicId }];
   });
   return { ...answer, topics: answer.errorCode ? [] : [...named, ...unknown] };

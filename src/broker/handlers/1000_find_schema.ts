@@ -1,6 +1,6 @@
 /**
- * FindSchema (1000, Sluice's own): finds or registers one schema. The permissions on a topic also apply to its
- * subjects.
+ * FindSchema (1000, a Sluice extension): finds or registers one schema. Access to a subject is checked against the
+ * permissions on its topic.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";

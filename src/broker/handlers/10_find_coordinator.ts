@@ -31,7 +31,7 @@ export function findCoordinatorHandler(broker: BrokerContext): Handler {
     const coordinators = yield* mapInGroups(keys, (key) => find(broker, { key, keyType }, context));
     if (batched) return { coordinators };
     const [found] = coordinators as [Coordinator];
-    // Before version 4 Kafka returns the name of the error code, even when there is no error.
+    // Sets the error message to "NONE" on success, as Kafka does before version 4.
     return found.errorCode === ErrorCode.NONE ? { ...found, errorMessage: "NONE" } : found;
   });
 }

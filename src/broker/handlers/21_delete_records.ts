@@ -41,7 +41,7 @@ export function deleteRecordsHandler(broker: BrokerContext): Handler {
       name: topic.name,
       partitions: byTopic.get(topic) ?? [],
     }));
-    // Deleted records must not come back after a crash.
+    // Saves the new log start offsets before responding, so that deleted records do not reappear after a crash.
     const deleted = topics.some(({ partitions }) =>
       partitions.some((one) => one.errorCode === ErrorCode.NONE)
     );
@@ -50,7 +50,10 @@ export function deleteRecordsHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** A full disk may have room for the next attempt. */
+/**
+ * Turns a successful result into KAFKA_STORAGE_ERROR, because the log start offset could not be saved. The error is
+ * retriable, since a full disk may have room later.
+ */
 function notSaved(answer: Answer): Answer {
   if (answer.errorCode !== ErrorCode.NONE) return answer;
   return { ...answer, lowWatermark: -1, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
@@ -74,19 +77,22 @@ async function deleteBelow(
   const { tier } = partition;
   if (tier !== null && !await isGivenUpInStore(tier, target)) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   partition.raiseLogStart(target);
-  // The disk may fail while segments are removed.
+  // The log start offset stays below the target if the disk failed while segments were removed.
   if (partition.log.logStartOffset < target) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   const deleted = partition.deleted(target);
   const outcome = deleted === true || await within(broker.platform.timers, timeoutMs, deleted);
   if (outcome === null) return refuse(ErrorCode.REQUEST_TIMED_OUT);
   if (!outcome) return refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  // Reports at least `target`. A replica may have just returned that was down while the other replicas deleted these
-  // records.
+  // Reports a low watermark of at least `target`. The actual value can be lower if a replica that missed the deletion
+  // has just come back.
   const lowWatermark = Math.max(target, tier?.startOffset ?? partition.lowWatermark);
   return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
 }
 
-/** Remote storage is updated first, because other leaders learn the new start offset from it. */
+/**
+ * Raises the start offset in remote storage, and returns false if that fails. This happens before the local deletion,
+ * because later leaders read the start offset from remote storage.
+ */
 async function isGivenUpInStore(tier: PartitionTier, offset: number): Promise<boolean> {
   try {
     await tier.whenLoaded();

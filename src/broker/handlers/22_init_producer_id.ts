@@ -40,7 +40,10 @@ export function initProducerIdHandler(broker: BrokerContext): Handler {
   }, { versions: { min: 0, max: 5 } });
 }
 
-/** A client that may write to any topic may also do so idempotently (KIP-679). */
+/**
+ * Returns an authorization error code, or null if the client may get a producer id. For an idempotent producer, WRITE
+ * on any topic is enough (KIP-679).
+ */
 function rightsProblem(
   { access }: BrokerContext,
   transactionalId: string | null,

@@ -66,7 +66,10 @@ export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** Handles the request of a broker that received records of a transaction; this broker also calls it directly. */
+/**
+ * Handles an AddPartitionsToTxn request from a broker that has received transactional records. This broker calls it
+ * directly for its own partitions.
+ */
 export async function addPartitionsOfBroker(
   broker: BrokerContext,
   { transactions = [] }: AddPartitionsToTxnRequest,

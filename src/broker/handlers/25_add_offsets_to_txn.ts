@@ -23,7 +23,8 @@ export function addOffsetsToTxnHandler(broker: BrokerContext): Handler {
       return { errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
     }
     const { shards } = broker.groups;
-    // A transaction may commit offsets before any consumer has asked for the group's coordinator.
+    // Locates the group's coordinator, which creates `__consumer_offsets` if needed. A transaction may commit offsets
+    // before any consumer has used the group.
     const located = await shards.locate(groupId);
     const partition = shards.partitionFor(groupId);
     if (partition === undefined) {

@@ -60,7 +60,10 @@ export function* writeTxnMarkers(
   });
 }
 
-/** Maps the error codes of groups to those of partitions, which transaction coordinators expect. */
+/**
+ * Maps the group coordinator's error codes to NOT_LEADER_OR_FOLLOWER, the code that a transaction coordinator expects
+ * from a partition.
+ */
 function toCoordinator(errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:

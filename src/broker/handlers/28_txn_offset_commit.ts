@@ -25,7 +25,7 @@ const FIRST_ADDING_VERSION = 5;
 /** The first version whose clients know TRANSACTION_ABORTABLE (KIP-1050). */
 const FIRST_ABORTABLE_VERSION = 4;
 const FIRST_TOPIC_ID_VERSION = 6;
-/** Clients before this version do not know that a coordinator may be loading. */
+/** The first version whose clients know COORDINATOR_LOAD_IN_PROGRESS. */
 const FIRST_LOADING_VERSION = 2;
 
 export function txnOffsetCommitHandler(broker: BrokerContext): Handler {
@@ -67,8 +67,8 @@ async function commit(
 }
 
 /**
- * Returns the transaction state for appending the offsets, or an error code. The check is needed because only a known
- * transaction can be ended in this partition.
+ * Verifies that the group's partition belongs to the transaction; otherwise the transaction would never be ended in
+ * that partition. Returns the verification guard for the append (null if none is needed), or an error code.
  */
 async function admit(
   broker: BrokerContext,
@@ -88,7 +88,10 @@ async function admit(
   return typeof answer === "number" ? toClient(answer, apiVersion) : answer;
 }
 
-/** Maps the coordinator's errors for older clients, which give up on unknown error codes. */
+/**
+ * Maps an error from the transaction coordinator to one that the client's version understands. Older clients give up on
+ * an unknown error code.
+ */
 function toClient(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:

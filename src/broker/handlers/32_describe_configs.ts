@@ -24,7 +24,7 @@ export function describeConfigsHandler(broker: BrokerContext): Handler {
   return handler(describeConfigs, (request, context) => describeConfigsOf(source, request, context));
 }
 
-/** Keeps the broker's dynamic configs in step with the metadata log. */
+/** Applies the cluster-wide and per-broker dynamic configs from the metadata image to this broker's config. */
 export function applyBrokerConfigs(
   broker: Pick<BrokerContext, "config" | "nodeId">,
   image: BrokerContext["metadata"]["image"],

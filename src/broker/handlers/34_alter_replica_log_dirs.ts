@@ -1,8 +1,10 @@
 /**
  * AlterReplicaLogDirs (34), versions 1 and 2: moves replicas of this broker to other log directories (KIP-113). The
- * response means that a move has begun; DescribeLogDirs shows the copy as a future replica until it replaces the old
- * replica. A replica that is not on this broker yet is reported as not available, and will be created in the requested
- * directory. Sluice's own field lets an operator accept the loss of the records that replicas lack.
+ * response only means that the move has started. DescribeLogDirs shows the copy as a future replica until the move is
+ * done. A replica that is not on this broker yet gets REPLICA_NOT_AVAILABLE, and is later created in the requested
+ * directory.
+ *
+ * With the Sluice extension `acceptedLosses`, an operator accepts that the records missing from a replica are lost.
  */
 
 import { DiskError } from "../../platform/disk.ts";

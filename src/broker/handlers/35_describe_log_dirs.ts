@@ -96,19 +96,24 @@ function describe(partition: Partition) {
   };
 }
 
-/** The copy of a replica that is moving to another directory (KIP-113). */
+/** Describes a future replica: the copy of a replica that is moving to another log directory (KIP-113). */
 function describeFuture(partitionIndex: number, { log, offsetLag }: FutureReplica): Described {
   return { partitionIndex, partitionSize: log.sizeBytes, offsetLag, isFutureKey: true };
 }
 
-/** The state of remote storage, which only the leader knows. */
+/**
+ * Returns the remote storage fields of a partition. They are empty on a follower, because only the leader knows them.
+ */
 function remoteOf({ tier }: Partition) {
   if (tier === null) return {};
   const { sizeBytes, copyLagBytes, failure } = tier.sample;
   return { remoteSize: sizeBytes, remoteCopyLag: copyLagBytes, remoteFailure: failure ?? "" };
 }
 
-/** The segments of a replica. The active segment is never compacted and counts neither as clean nor as dirty. */
+/**
+ * Returns the storage details of a replica: segments, offsets, damage, and compacted (clean) and uncompacted (dirty)
+ * bytes. The active segment counts as neither clean nor dirty.
+ */
 function storageOf(partition: Partition) {
   const { log } = partition;
   const storage = {

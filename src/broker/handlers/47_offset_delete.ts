@@ -1,4 +1,4 @@
-/** OffsetDelete (47): forgets committed positions of topics that the group does not subscribe to (KIP-496). */
+/** OffsetDelete (47): deletes a group's committed offsets for topics that the group does not subscribe to (KIP-496). */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
@@ -27,7 +27,10 @@ export function offsetDeleteHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** Partitions that exist and that the client may read, and the answers for the others. */
+/**
+ * Splits the requested partitions into `known` (they exist and the client may read them) and `refused` (error results
+ * for the rest).
+ */
 function splitTopics(broker: BrokerContext, { topics }: OffsetDeleteRequest, context: RequestContext) {
   const known: OffsetDeleteRequest["topics"] = [];
   const refused: OffsetDeleteResponse["topics"][number][] = [];

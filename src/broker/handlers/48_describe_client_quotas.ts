@@ -31,8 +31,8 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
 }
 
 /**
- * Sorts entities as Kafka returns them. Kafka iterates either its map of all entities, or the maps in which it looks up
- * the matches of a filter.
+ * Sorts quota entities into the order in which Kafka returns them, which is the iteration order of its Java hash maps.
+ * Kafka iterates either the map of all entities, or the maps that it uses to look up the filter.
  */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);
@@ -40,11 +40,11 @@ function ordered(all: readonly QuotaEntity[], components: readonly Component[]):
   const first = byType.find(({ matchType }) => matchType !== MatchType.SPECIFIED) ?? byType[0];
   if (first === undefined) return entities;
   const found = inMapOrder(entities.filter((one) => matches(one, [first], false)), hashOf, DEFAULT_SLOTS);
-  // A copied map allocates as much memory as the original.
+  // Kafka then copies the map. The copy has a table sized for its entries, which changes the iteration order again.
   return inMapOrder(found, hashOf, 2 ** Math.ceil(Math.log2(Math.floor(found.length / 0.75 + 1))));
 }
 
-/** ClientQuotaEntity.hashCode. */
+/** Computes the same hash as Kafka's `ClientQuotaEntity.hashCode`. */
 function hashOf({ entity }: QuotaEntity): number {
   return entity.reduce(
     (sum, { entityType, entityName }) =>
@@ -60,7 +60,8 @@ function valuesOf(limits: QuotaEntity["limits"]) {
 }
 
 function matches({ entity }: QuotaEntity, components: readonly Component[], isStrict: boolean): boolean {
-  // A strict filter without components matches only entities without parts, and there are none.
+  // A strict filter matches only entities with exactly its components. So a strict filter without components matches
+  // nothing.
   if (isStrict && entity.length !== components.length) return false;
   return components.every(({ entityType, matchType, match }) => {
     const part = entity.find((one) => one.entityType === entityType);

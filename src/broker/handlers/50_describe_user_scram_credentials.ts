@@ -1,4 +1,4 @@
-/** DescribeUserScramCredentials (50), version 0: which users there are, and with which mechanisms (KIP-554). */
+/** DescribeUserScramCredentials (50), version 0: lists the SCRAM users and their mechanisms (KIP-554). */
 
 import { describeScram } from "../../metadata/describe_scram.ts";
 import { describeUserScramCredentials } from "../../protocol/messages/50_describe_user_scram_credentials.ts";

@@ -47,8 +47,8 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * The address to report for a broker. It is not an in-memory address, because a client inside this process passes the
- * addresses on to others, who could not use it.
+ * Returns the address to report for a broker. An in-process client gets the registered network address instead of the
+ * in-memory one, because it passes the address on to external clients.
  */
 function shownAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
   const { local, listener } = context.connection;

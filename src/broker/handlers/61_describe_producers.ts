@@ -1,4 +1,7 @@
-/** DescribeProducers (61): what a partition remembers of its idempotent and transactional producers (KIP-664). */
+/**
+ * DescribeProducers (61): returns the state that a partition keeps for its idempotent and transactional producers
+ * (KIP-664).
+ */
 
 import { eachOnce, eachOnceInSteps } from "../../core/collections/lists.ts";
 import { mapSteps } from "../../core/work/steps.ts";

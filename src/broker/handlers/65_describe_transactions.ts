@@ -1,4 +1,4 @@
-/** DescribeTransactions (65): the state of transactional ids, by their coordinator (KIP-664). */
+/** DescribeTransactions (65): returns the state of transactional ids that this broker coordinates (KIP-664). */
 
 import { eachOnce } from "../../core/collections/lists.ts";
 import { mapSteps } from "../../core/work/steps.ts";

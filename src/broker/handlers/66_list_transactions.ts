@@ -1,7 +1,7 @@
 /**
- * ListTransactions (66): the transactional ids that this broker coordinates (KIP-664). v1+: only transactions that
- * have been open for longer than a duration (KIP-994); v2+: only ids that match a pattern, in RE2's syntax, which takes
- * linear time (KIP-1152).
+ * ListTransactions (66): lists the transactional ids that this broker coordinates (KIP-664). v1+: can filter by how
+ * long a transaction has been open (KIP-994). v2+: can filter ids by a regular expression (KIP-1152), which uses RE2
+ * and so matches in linear time.
  */
 
 import type { TransactionSummary } from "../../coordinator/transaction/transaction_shard.ts";

@@ -60,7 +60,10 @@ function* heartbeat(
   );
 }
 
-/** Validates a heartbeat, for any group; the messages are Kafka's. */
+/**
+ * Runs the checks of a heartbeat that do not depend on the group's state. Returns an error response with Kafka's
+ * message, or null.
+ */
 function heartbeatRefusal(
   { access, config }: BrokerContext,
   request: ConsumerGroupHeartbeatRequest,

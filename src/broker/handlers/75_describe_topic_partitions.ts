@@ -80,7 +80,7 @@ function refuseAll({ topics }: DescribeTopicPartitionsRequest): DescribeTopicPar
   return { topics: topics.map(refuse), nextCursor: null };
 }
 
-/** The items that pass `test`, and the others. */
+/** Splits `items` into two lists: those that pass `test`, and those that fail it. */
 function partition<T>(items: readonly T[], test: (item: T) => boolean): readonly [T[], T[]] {
   const [yes, no]: [T[], T[]] = [[], []];
   for (const item of items) (test(item) ? yes : no).push(item);

@@ -26,7 +26,8 @@ export function shareGroupHeartbeatHandler(broker: BrokerContext): Handler {
       request,
     } as const;
     const response = await broker.groups.ask<ShareHeartbeatResponse>(groupId, asked, heartbeatError);
-    // The response does not wait for the initialization. A later heartbeat assigns these partitions.
+    // Initializes the share state of new partitions in the background. The response does not wait; a later heartbeat
+    // assigns these partitions.
     if (response.initialize !== undefined) {
       void broker.shares.changeStates(groupId, "initialize", response.initialize);
     }
@@ -34,7 +35,10 @@ export function shareGroupHeartbeatHandler(broker: BrokerContext): Handler {
   });
 }
 
-/** The messages are Kafka's. */
+/**
+ * Validates the topic permissions and the fields of a share group heartbeat. The error messages are the same as
+ * Kafka's.
+ */
 function checkHeartbeat(
   { access }: BrokerContext,
   { groupId, memberId, rackId, memberEpoch, subscribedTopicNames: names }: ShareGroupHeartbeatRequest,

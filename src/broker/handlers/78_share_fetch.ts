@@ -1,7 +1,7 @@
 /**
- * ShareFetch (78): acknowledges records and acquires more, for a member of a share group (KIP-932). The session knows the
- * partitions; a request names only added and forgotten ones. As in Kafka, neither membership nor assignment is checked.
- * v2: a strict limit of records (KIP-1206), and renewal of locks (KIP-1222).
+ * ShareFetch (78): lets a member of a share group acknowledge records and acquire more (KIP-932). The share session
+ * remembers the partitions, so a request lists only those to add or remove. As in Kafka, neither membership nor
+ * assignment is checked. v2 adds a strict record limit (KIP-1206) and lock renewal (KIP-1222).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -29,9 +29,12 @@ import {
 } from "../shares/share_requests.ts";
 
 const RECORD_LIMIT_MODE = 1;
-/** No client waits longer; a larger number is a mistake that would only hold memory. */
+/**
+ * Upper limit for a request's `maxWaitMs`. No real client waits longer, and a mistaken larger value would only keep the
+ * request in memory.
+ */
 const MAX_WAIT_MS = 15 * 60 * 1000;
-/** A session keeps partitions that this broker does not know yet, up to this many. */
+/** The maximum number of partitions in a share session that are not yet in this broker's metadata. */
 const MAX_UNKNOWN_PARTITIONS = 1_000;
 
 interface Asked extends InSession {
@@ -54,7 +57,8 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
     const session = epoch === OPEN_EPOCH
       ? sessions.open(groupId!, memberId!, context.connection)
       : sessions.advance(groupId!, memberId!, epoch);
-    // Delays the response, because the client would otherwise retry immediately.
+    // Delays the error response when the session limit is reached, because the client would otherwise retry
+    // immediately.
     if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await pause(broker, request, context);
     if (typeof session === "number") return refused(failure(session));
     const asked = { request, context, session };
@@ -75,7 +79,7 @@ function refused(error: RequestError): ShareFetchResponse {
   return { ...error, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 }
 
-/** The message is Kafka's. */
+/** Rejects invalid combinations of fields in a ShareFetch request. The error message is the same as Kafka's. */
 function checkRequest(request: ShareFetchRequest, hasAcknowledgements: boolean): RequestError | null {
   const limits = request.isRenewAck ? ["maxBytes", "minBytes", "maxRecords", "maxWaitMs"] as const : [];
   const wrong = limits.filter((name) => request[name] !== 0).map((name) => `${name} must be set to 0, `);
@@ -101,7 +105,10 @@ function waitMsOf({ maxWaitMs }: ShareFetchRequest): number {
   return Math.max(0, Math.min(maxWaitMs, MAX_WAIT_MS));
 }
 
-/** Adds and forgets partitions; returns false when too many are unknown. */
+/**
+ * Adds partitions to the share session and removes the forgotten ones. Returns false if the session then has too many
+ * unknown partitions.
+ */
 function updateSession({ metadata }: BrokerContext, { request, session: { partitions } }: Asked): boolean {
   const before = partitions.size;
   for (const { topicId, partitions: named } of request.topics) {
@@ -119,7 +126,10 @@ function updateSession({ metadata }: BrokerContext, { request, session: { partit
   return !hasGrown || [...partitions.values()].filter(isUnknown).length <= MAX_UNKNOWN_PARTITIONS;
 }
 
-/** The results for the partitions that have records or an error, or that must still be reported to the client. */
+/**
+ * Acquires records from the session's partitions. Returns a result for each partition that has records or an error, or
+ * whose state the client has not been sent yet.
+ */
 async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]> {
   const { request, context, session } = asked;
   const limits = limitsOf(broker, asked);

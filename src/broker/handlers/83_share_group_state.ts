@@ -39,7 +39,10 @@ export function shareGroupStateHandlers(broker: BrokerContext): Handler[] {
   );
 }
 
-/** The request of each API has the fields of its operation. A summary does not check the leader epoch. */
+/**
+ * Converts a partition's request fields to an operation of the share coordinator. A summary drops the fields, so its
+ * leader epoch is not checked.
+ */
 function operationOf(type: string, fields: object): StateOperation {
   return (type === "summary" ? { type } : { ...fields, type }) as StateOperation;
 }

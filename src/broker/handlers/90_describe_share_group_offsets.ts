@@ -61,7 +61,10 @@ function* describe(
   return { groupId, topics, errorCode: ErrorCode.NONE };
 }
 
-/** The group's partitions in the topics that the client may see, or an error code. */
+/**
+ * Returns the share group's partitions by topic, or an error code. Topics that the client may not describe are left
+ * out.
+ */
 async function topicsOf(
   { shares, access, metadata }: BrokerContext,
   groupId: string,
@@ -91,7 +94,8 @@ async function offsetsOf(
   if (topic?.partitions[key.partition] === undefined || key.groupId === "") return offsets;
   const { errorCode, errorMessage, startOffset, leaderEpoch, deliveryCompleteCount } = await shares.states
     .ask(key, { type: "summary" });
-  // Returns the error. Kafka hides it, so in Kafka an unreachable coordinator looks like a group without offsets.
+  // Reports the share coordinator's error to the client. Kafka hides this error, so there an unreachable coordinator
+  // looks like a group without offsets.
   if (errorCode !== ErrorCode.NONE) return { ...offsets, errorCode, errorMessage };
   if (startOffset === -1 || deliveryCompleteCount === -1) return { ...offsets, startOffset, leaderEpoch };
   const end = await shares.leaders.offsetAt(topic, key.partition, LATEST);

@@ -1,6 +1,6 @@
 /**
- * AlterShareGroupOffsets (91): sets the start offsets of a share group without members, and forgets its delivery counts
- * in these partitions (KIP-932). A missing group is created.
+ * AlterShareGroupOffsets (91): sets the start offsets of a share group and resets its delivery counts in those
+ * partitions (KIP-932). The group must have no members. A missing group is created.
  */
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";

@@ -1,4 +1,7 @@
-/** DeleteShareGroupOffsets (92): deletes the state of a share group without members in some topics (KIP-932). */
+/**
+ * DeleteShareGroupOffsets (92): deletes a share group's state for some topics (KIP-932). The group must have no
+ * members.
+ */
 
 import { eachOnce } from "../../core/collections/lists.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
@@ -10,7 +13,7 @@ import type { BrokerContext } from "../context.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { checkOffsetsChange, failure, topicToChange } from "../shares/share_requests.ts";
 
-/** The message is Kafka's. */
+/** The error for a topic in which the group has no offsets. The message is the same as Kafka's. */
 const NO_STATE = failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete.");
 
 export function deleteShareGroupOffsetsHandler(broker: BrokerContext): Handler {

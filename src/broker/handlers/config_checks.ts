@@ -23,14 +23,17 @@ import type { BrokerContext } from "../context.ts";
 
 const BROKER = 4;
 
-/** The request as a config request; null for other requests. */
+/** Returns `request` if it is an AlterConfigs or IncrementalAlterConfigs request, otherwise null. */
 export function configsRequest(api: Api, request: unknown): AlterRequest | null {
   return api.key === alterConfigs.key || api.key === incrementalAlterConfigs.key
     ? request as AlterRequest
     : null;
 }
 
-/** Handles this broker's loggers and the rejected resources locally, and forwards the other resources with `ask`. */
+/**
+ * Checks a config change on this broker before it goes to the controller. Logger changes and rejected resources are
+ * answered locally; `ask` forwards the rest.
+ */
 export async function checkedConfigs(
   broker: BrokerContext,
   { request, context }: { readonly request: AlterRequest; readonly context: RequestContext },
@@ -55,12 +58,12 @@ async function configRefusal(
   const wanted = { resourceType, resourceName, operation: "ALTER_CONFIGS" } as const;
   if (configsError(broker.access, context, wanted) !== null) return null;
   const settings = settingsAfter(broker, resource);
-  // The controller does the other checks.
+  // Runs only the checks that need this broker's machine. The controller does all other validation.
   const errorMessage = settings === null ? null : await broker.checkConfigs(settings);
   return errorMessage === null ? null : { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
 }
 
-/** This broker's own configs after the request is applied; null when the result is invalid. */
+/** Returns the config overrides that this broker would have after the request, or null if the changes are invalid. */
 function settingsAfter(
   { config }: BrokerContext,
   { configs }: AlteredResource,
@@ -68,7 +71,7 @@ function settingsAfter(
   const changes = configs.flatMap((one) =>
     "configOperation" in one ? [{ name: one.name, operation: one.configOperation, value: one.value }] : []
   );
-  // AlterConfigs replaces all existing configs.
+  // Entries without an operation come from AlterConfigs, which replaces all existing configs.
   if (changes.length < configs.length) return new Map(configs.map(({ name, value }) => [name, value ?? ""]));
   const altered = applyChanges("broker", config.overrides, changes);
   return altered.ok ? altered.settings : null;

@@ -1,6 +1,6 @@
 /**
- * Forwards requests that only the controller can answer, in their own version, so that clients need not find the
- * controller (KIP-590). Requests for many topics are split.
+ * Forwards the requests that only the controller can answer, so that clients need not find the controller (KIP-590). A
+ * request keeps its API version. A request for many topics is split into parts.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -15,7 +15,7 @@ import { forwardToController } from "../controller_link/forwarding.ts";
 import { checkedConfigs, configsRequest } from "./config_checks.ts";
 import { joined, partsOf, withinReach } from "../controller_link/request_parts.ts";
 
-/** The same wording as the controller's error. */
+/** The error for topics above the limit of one request. The message is the same as the controller's. */
 const TOO_MANY = {
   errorCode: ErrorCode.POLICY_VIOLATION,
   errorMessage: "Excessively large number of partitions per request.",
@@ -30,8 +30,8 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
   };
   const forward = <A extends Api>(api: A): Handler =>
     handler(api, async (request, context) => {
-      // Only config requests wait for a check before they are forwarded. Other requests may reference bytes that are
-      // invalid after a wait.
+      // Only config requests are checked asynchronously before they are forwarded. Other requests must be forwarded at
+      // once, because they may point into a buffer that is invalid after an `await`.
       const configs = configsRequest(api, request);
       if (configs !== null) {
         const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
@@ -44,11 +44,11 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       const [within, beyond] = withinReach(api, request);
       for (const part of partsOf(api, within, cutting)) {
         if (answers.length > 0) {
-          // Waits until this part is applied, so that requests of other clients wait for one part and not for all
-          // parts.
+          // Waits until the previous part of the request is applied, so that other clients wait for at most one part
+          // instead of all parts.
           await broker.metadata.whenCaughtUp();
-          // Yields, because the controller may be in this process. All work between two waits runs in one event loop
-          // turn.
+          // Yields to the event loop. If the controller runs in this process, all parts could otherwise run in one
+          // iteration.
           await broker.platform.timers.yield();
         }
         answers.push(await ask(broker, api, part, context));

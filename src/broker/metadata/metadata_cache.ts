@@ -15,7 +15,10 @@ import type { Timers } from "../../platform/platform.ts";
 export class MetadataCache {
   readonly #timers: Timers;
   #image: MetadataImage;
-  /** The callbacks of the waiters. Each callback checks the image, unless its wait is cancelled. */
+  /**
+   * One callback for each pending `waitFor`. With `givesUp` true it cancels the wait; otherwise it checks the condition
+   * against the current image.
+   */
   readonly #waiters = new Set<(givesUp: boolean) => void>();
   /** Resolves when the newest committed image is applied; null if it already is. */
   #pending: Promise<void> | null = null;
@@ -67,7 +70,7 @@ export class MetadataCache {
     return this.#image.topics.byId.get(id);
   }
 
-  /** Brokers for clients: registered and not fenced. */
+  /** Returns the ids of the brokers that clients may use: those that are registered and not fenced. */
   aliveBrokers(): NodeId[] {
     return [...this.#image.brokers.keys()].filter((id) => isAlive(this.#image, id));
   }
@@ -80,7 +83,10 @@ export class MetadataCache {
     });
   }
 
-  /** Where a broker listens under a listener's name. */
+  /**
+   * Returns a broker's address for the given listener name. Falls back to the broker's first listener, or null if it
+   * has none.
+   */
   endpoint(id: NodeId, listener: string): Address | null {
     const endpoints = this.#image.brokers.get(id)?.endpoints ?? [];
     return endpoints.find((one) => one.name === listener) ?? endpoints[0] ?? null;

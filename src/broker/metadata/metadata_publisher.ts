@@ -1,6 +1,6 @@
 /**
- * Applies committed metadata to a broker, one image after the other: logs are opened and roles taken before an image
- * is published.
+ * Applies committed metadata images to a broker, in order. An image is published only after its logs are opened and its
+ * leader and follower roles are assigned.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -15,7 +15,7 @@ export interface PublisherOptions {
   readonly context: Pick<BrokerContext, "nodeId" | "platform" | "config" | "metadata" | "replicas">;
   /** The epoch that the controller gave this broker; -1 before it is registered. */
   readonly epoch: () => number;
-  /** The image has been applied, so it may be published. */
+  /** Called when an image has been applied and may be published. */
   readonly onInForce: (image: MetadataImage, change: MetadataChange) => void;
 }
 
@@ -38,9 +38,9 @@ export class MetadataPublisher {
   }
 
   /**
-   * Applies the newest image once it contains this broker's registration. Earlier images are skipped, because applying
-   * them would do harm. If a topic was deleted and created again, they would show the deleted topic while the local log
-   * already belongs to the new topic.
+   * Applies the newest image as soon as it contains this broker's registration. Older images are skipped, because they
+   * can contradict the local logs: after a topic was recreated, they would show the deleted topic while the log belongs
+   * to the new one.
    */
   catchUp(): void {
     const { epoch, context: { metadata } } = this.#options;
@@ -64,7 +64,10 @@ export class MetadataPublisher {
     metadata.expect(applied);
   }
 
-  /** Opens logs and takes roles, one partition per step. */
+  /**
+   * Applies the broker configs of an image, then opens logs and assigns leader and follower roles, one partition per
+   * step.
+   */
   #begin(image: MetadataImage, change: MetadataChange): Generator<void> {
     const { context } = this.#options;
     if (change.configs.length > 0) applyBrokerConfigs(context, image);

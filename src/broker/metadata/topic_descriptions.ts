@@ -17,9 +17,12 @@ const FIRST_OFFLINE_VERSION = 5;
 
 export class TopicDescriptions {
   readonly #metadata: MetadataCache;
-  /** The broker set from which the cached entries computed their offline replicas. */
+  /**
+   * The brokers that the cached entries were computed with. When the brokers change, the cache is cleared, because
+   * offline replicas depend on them.
+   */
   #brokers: MetadataImage["brokers"] | null = null;
-  /** Keyed by image: a changed topic gets a new image, and so misses the cache. */
+  /** The cached entries, keyed by topic image. A changed topic has a new image object, so it misses the cache. */
   #known = new WeakMap<TopicImage, TopicDescription>();
 
   constructor(metadata: MetadataCache) {

@@ -1,5 +1,6 @@
 /**
- * The metrics of a broker, as plain values that are created on request. Nothing here runs while requests are served.
+ * Collects the metrics of a broker as plain values. They are computed only when they are read, so they add no cost to
+ * client requests.
  */
 
 import { lagAt } from "../../core/lag.ts";
@@ -15,7 +16,7 @@ import type { DiskSample, GroupPartitionSample, PartitionSample } from "../../me
 import type { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
 
-/** How many partitions of a group are read before other requests are served. */
+/** The number of a group's partitions whose lag is computed before yielding to other requests. */
 const PARTITIONS_AT_ONCE = 32;
 
 /** The end offset of a partition that has no local replica, as reported by its leader. */
@@ -52,7 +53,7 @@ export class BrokerMetrics {
     for (const partition of replicas.partitions()) yield this.#sample(partition, lateMs);
   }
 
-  /** The throttling by quotas for replication (KIP-73) and clients. */
+  /** Returns the throttling counters of each quota: the replication quotas (KIP-73) and the client quotas. */
   throttles() {
     const { produced, consumed, requestTime, connections } = this.broker.quotas;
     const { leader, follower, rebalance } = this.broker.replicas.quotas;
@@ -68,7 +69,10 @@ export class BrokerMetrics {
     ]);
   }
 
-  /** The groups that this broker coordinates; yields null now and then during long work. */
+  /**
+   * Yields a sample of each group that this broker coordinates. Also yields null regularly, so that the caller can
+   * pause during a large group.
+   */
   *groups(): Generator<CoordinatedGroup | null> {
     const nowMs = this.broker.platform.clock.wallMs();
     // Iterates over a copy, because shards may be added or removed meanwhile.
@@ -89,7 +93,7 @@ export class BrokerMetrics {
     return this.directories().map((one) => ({ ...one, logBytes: logBytes.get(one.path) ?? 0 }));
   }
 
-  /** The log directories; the space is missing when the disk does not respond. */
+  /** Returns the state of each log directory. Its sizes are 0 if the disk's space cannot be read. */
   directories(): Omit<DiskSample, "logBytes">[] {
     const { replicas, diskGuard, platform } = this.broker;
     const offline = replicas.logs.directoriesWithFailures;
@@ -125,7 +129,7 @@ export class BrokerMetrics {
     return { lag, lagSeconds: sinceMs === null ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
   }
 
-  /** The age of the transaction that holds back committed reads; 0 without one. */
+  /** Returns the age in seconds of the open transaction that blocks read_committed consumers, or 0 if there is none. */
   oldestTransactionSeconds(partition: Partition): number {
     const producer = partition.log.producers.firstUndecided;
     if (producer === undefined) return 0;
@@ -133,8 +137,8 @@ export class BrokerMetrics {
   }
 
   /**
-   * The time when a producer's transaction was opened in a partition. The timestamps of its records are unreliable for
-   * this.
+   * Returns when a producer's transaction was opened in a partition. Prefers the broker's own history of offsets,
+   * because record timestamps are unreliable.
    */
   #openSince(partition: Partition, { currentTxnFirstOffset, lastTimestampMs }: ProducerEntry): number {
     return this.#history.readableSince(partition, currentTxnFirstOffset) ?? lastTimestampMs;

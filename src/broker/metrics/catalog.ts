@@ -1,4 +1,4 @@
-/** The broker-wide metrics. Each metric is a row that reads its value directly from the broker. */
+/** The catalog of broker-wide metrics. Each entry reads its value directly from the broker. */
 
 import { isOpen } from "../../coordinator/transaction/transitions.ts";
 import { counter, gauge, type Metrics } from "../../metrics/catalog.ts";
@@ -7,7 +7,7 @@ import type { BrokerContext } from "../context.ts";
 import type { BrokerMetrics } from "./broker_metrics.ts";
 import { shareMetrics } from "./share_catalog.ts";
 
-/** What the rows read. */
+/** The data from which the broker-wide metrics read their values. */
 export interface BrokerView {
   /** Null on a node that is only a controller, which reports zeros. */
   readonly broker: BrokerContext | null;
@@ -162,7 +162,7 @@ export const programMetrics: Metrics<BrokerView> = [
   }),
 ];
 
-/** All of them. */
+/** All broker-wide metrics. */
 export const brokerMetrics = [
   ...replicationMetrics,
   ...groupTotalMetrics,
@@ -171,7 +171,7 @@ export const brokerMetrics = [
   ...programMetrics,
 ];
 
-/** The view of a broker at this moment. */
+/** Builds the {@link BrokerView} from which the metrics read their current values. */
 export function viewOf(metrics: BrokerMetrics | null, totals: PartitionTotals): BrokerView {
   const broker = metrics?.broker ?? null;
   return { broker, metrics, totals, transactions: countTransactions(broker) };
@@ -185,7 +185,10 @@ function groupsByState({ groups }: BrokerContext): ReadonlyMap<string, number> {
   return byState;
 }
 
-/** Counts the transactions that a broker coordinates. There may be very many, so one pass serves all metric rows. */
+/**
+ * Counts the transactions that a broker coordinates. There may be very many, so all transaction metrics share this
+ * single pass.
+ */
 function countTransactions(broker: BrokerContext | null) {
   const nowMs = broker?.platform.clock.wallMs() ?? 0;
   const byState = new Map<string, number>();

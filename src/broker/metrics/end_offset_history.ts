@@ -13,7 +13,10 @@ export interface Followed {
   readonly highWatermark: number;
 }
 
-/** Between two samples, the end offset moved from its previous value to `endOffset`. */
+/**
+ * One advance of the high watermark: between the times `fromMs` and `toMs`, it moved from its previous value to
+ * `endOffset`.
+ */
 interface Moved {
   readonly endOffset: number;
   readonly fromMs: number;
@@ -30,7 +33,7 @@ export class EndOffsetHistory {
   readonly #histories = new WeakMap<Followed, History>();
   #lookedMs: number;
 
-  /** `nowMs` is on the wall clock, like all times here. */
+  /** `nowMs` is the current wall-clock time. All times in this class use the wall clock. */
   constructor(nowMs: number) {
     this.#lookedMs = nowMs;
   }
@@ -77,7 +80,7 @@ export class EndOffsetHistory {
   }
 }
 
-/** Merges pairs of neighbouring entries in the older half. */
+/** Shortens a full history by merging each pair of neighbouring entries in its older half. */
 function merged(moves: readonly Moved[]): Moved[] {
   const half = CAPACITY / 2;
   const older: Moved[] = [];

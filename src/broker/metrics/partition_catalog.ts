@@ -1,4 +1,4 @@
-/** The metrics of each partition and each group. Each is a row that reads its value from the replica or the group. */
+/** The catalog of per-partition and per-group metrics. Each entry reads its value from the replica or the group. */
 
 import type { Group } from "../../coordinator/group/group.ts";
 import { counter, gauge, ifKnown, labelled, type Reading } from "../../metrics/catalog.ts";
@@ -7,7 +7,7 @@ import type { PartitionTier } from "../../tier/partition_tier.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { BrokerMetrics } from "./broker_metrics.ts";
 
-/** The input of a partition's rows. */
+/** The data from which the metrics of one partition read their values. */
 export interface ReplicaSample extends PartitionSample {
   readonly replica: Partition;
   readonly metrics: BrokerMetrics;
@@ -15,12 +15,12 @@ export interface ReplicaSample extends PartitionSample {
   readonly remote: PartitionTier["sample"] | null;
 }
 
-/** The input of a group's rows. */
+/** The data from which the metrics of one group read their values. */
 export interface CoordinatedGroup extends GroupSample {
   readonly group: Group;
 }
 
-/** A metric that only the leader of a partition has. */
+/** Wraps a metric's read function, so that only the partition's leader reports a value. */
 const led = (read: (one: ReplicaSample) => Reading) => (one: ReplicaSample) =>
   one.isLeader ? read(one) : null;
 

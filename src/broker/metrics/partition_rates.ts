@@ -6,7 +6,7 @@ import type { Partition } from "../replica/partition.ts";
 
 const SAMPLE_MS = 60_000;
 
-/** The bytes of each partition at one time. */
+/** The total bytes that each partition had transferred at the time `atMs`. */
 interface Sample {
   readonly atMs: number;
   readonly bytes: WeakMap<Partition, number>;
@@ -39,7 +39,7 @@ export class PartitionRates {
     this.#timer.cancel();
   }
 
-  /** Bytes per second, in both directions. */
+  /** Returns the partition's throughput in bytes per second, incoming and outgoing combined. */
   of(partition: Partition): number {
     const [{ atMs, bytes }] = this.#samples as readonly [Sample];
     const seconds = Math.max(1, (this.#clock.monotonicMs() - atMs) / 1000);

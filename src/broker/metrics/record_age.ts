@@ -1,4 +1,4 @@
-/** The age of a record, from data in memory: metrics never read the disk. */
+/** Estimates the age of a record from data in memory, because metrics must not read the disk. */
 
 import type { Long } from "../../core/bytes/long.ts";
 import { partitionPoint } from "../../core/collections/lists.ts";
@@ -22,7 +22,10 @@ function indexedBefore({ indexes }: Segment, offset: number): number | null {
   return before === 0 ? null : known(times.timestampAt(before - 1));
 }
 
-/** Segments return negative numbers or NaN for unknown values. */
+/**
+ * Returns the timestamp as a number, or null if it is unknown. Segments represent an unknown timestamp as a negative
+ * number or NaN.
+ */
 function known(timestamp: Long | undefined): number | null {
   return timestamp !== undefined && timestamp >= 0 ? Number(timestamp) : null;
 }

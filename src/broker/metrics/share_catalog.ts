@@ -1,4 +1,4 @@
-/** The metrics of share groups. Counters are those of the partitions that this broker leads. */
+/** The metrics of share groups. The counters cover only the partitions that this broker leads. */
 
 import { AcknowledgeType } from "../../coordinator/share/acknowledgements.ts";
 import { counter, gauge, type Metrics } from "../../metrics/catalog.ts";
@@ -60,7 +60,10 @@ export const shareMetrics: Metrics<BrokerView> = [
   }),
 ];
 
-/** Uses the stored state, because a leader keeps no state in memory for a group without workers. */
+/**
+ * Computes each share group's lag from the share coordinator's stored state. A partition leader cannot provide it,
+ * because it keeps no state for a group without workers.
+ */
 function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
   const lags = new Map<string, number>();
   for (const runner of broker?.shares.coordinator.shards ?? []) {

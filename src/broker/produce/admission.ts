@@ -1,6 +1,6 @@
 /**
- * The steps that a producer's batch passes before it is appended. They are chosen when the configs of a topic change,
- * so a batch pays only for the features that its topic uses.
+ * The checks and transformations that a producer's batch passes before it is appended. The list of steps is rebuilt
+ * when a topic's configs change, so a batch pays only for the features that its topic uses.
  */
 
 import type { TopicConfig } from "../../config/table.ts";
@@ -33,32 +33,35 @@ export interface Offer {
   readonly data: PartitionData;
   /** The bytes to append. A step may replace them. */
   records: Uint8Array;
-  /** The result of the check of its records, if there was one. */
+  /** The result of validating the batch's records, if they were already validated. */
   checked: SoundRecords | undefined;
-  /** The permission from the transaction's coordinator, if the log requires it. */
+  /** Proof that the transaction coordinator has verified this write; null if the log needs no verification. */
   guard: VerificationGuard | null;
 }
 
-/** The result of a preparation that took long. */
+/** The result of preparing a batch asynchronously: the batch ready to append, or the reason for rejecting it. */
 export type Prepared = ReadyBatch | AppendRefused;
 
-/** A refusal by the broker, with its error code. */
+/** The broker's rejection of a batch, with the error code and message for the producer. */
 export interface Refusal {
   readonly errorCode: number;
   readonly message: string | null;
 }
 
 /**
- * The result of a step. Null passes the batch to the next step. A promise stops the steps: the batch is then prepared
- * while other requests are served.
+ * The result of one admission step. Null passes the batch to the next step, and an error rejects it. A promise means
+ * that the batch is being prepared asynchronously, while other requests are served.
  */
 export type Verdict = Refusal | AppendRefused | Promise<Prepared> | null;
 type Step = (offer: Offer) => Verdict;
 
-/** The steps of one topic, in their order. */
+/** The admission steps that each batch of one topic must pass, in order. */
 export interface Admission {
   readonly steps: readonly Step[];
-  /** The steps that a prepared batch passes again, because the partition may have changed meanwhile. */
+  /**
+   * The steps that are repeated after a batch was prepared asynchronously, because the partition may have changed in
+   * the meantime.
+   */
   readonly rechecks: readonly Step[];
 }
 
@@ -81,7 +84,7 @@ export function admissionOf(topic: string, config: TopicConfig): Admission {
   return { steps, rechecks };
 }
 
-/** Decompresses and checks a batch in slices. */
+/** Decompresses and validates a batch in small time slices, so that other requests are served in between. */
 export function prepare({ broker, attempt, partition, records }: Offer): Promise<Prepared> {
   const topic = broker.replicas.configOf(partition.topic);
   return attempt.longBatches.prepare(records, { topic, log: partition.log.config });
@@ -111,7 +114,10 @@ function refuseInternal({ partition: { topic } }: Offer): Verdict {
   );
 }
 
-/** The rules of a Produce request. The log checks the batch itself. */
+/**
+ * Checks the protocol rules for a partition's data in a Produce request, such as exactly one batch. The log validates
+ * the contents of the batch.
+ */
 function checkForm({ records, attempt: { request, context } }: Offer): Verdict {
   if (records.length === 0) return refuse(ErrorCode.INVALID_RECORD, "missing record batch");
   const batch = new BatchCursor(records);
@@ -162,7 +168,7 @@ function checkDiskSpace({ broker: { diskGuard, replicas }, partition, records }:
 }
 
 function checkSchemas(offer: Offer, rules: SchemaRules): Verdict {
-  // Passes a corrupt batch on without decompressing it. The log will reject it.
+  // A corrupt batch skips the schema check and is not decompressed. The log will reject it.
   if (verifyBatch(offer.records, 0, FROM_PRODUCER) !== null) return null;
   const place = { topic: offer.partition.topic, rules };
   return prepare(offer).then(async (ready) => {

@@ -27,14 +27,14 @@ export class LongBatches {
   /** Settles when the previous batch is done. Never rejects. */
   #last: Promise<unknown> = Promise.resolve();
 
-  /** `what` is the name of the work in metrics. */
+  /** `what` is the label under which this work appears in metrics. */
   constructor(platform: Platform, what: string) {
     this.#work = { loop: platform, what };
   }
 
   /**
-   * Prepares a batch with a valid header and checksum. It copies the batch, because the connection may close
-   * meanwhile.
+   * Queues a batch for decompression and validation. Its header and checksum must be valid. The batch is copied,
+   * because the request's buffer is released if the connection closes.
    */
   prepare(
     records: Uint8Array,

@@ -16,14 +16,17 @@ import type { Admissions } from "../transactions/produce_gate.ts";
 
 export type PartitionData = ProduceRequest["topicData"][number]["partitionData"][number];
 type PartitionResponse = ProduceResponse["responses"][number]["partitionResponses"][number];
-/** A result that may still change. */
+/**
+ * The mutable result for one partition of a Produce request. It can still change while the request waits for
+ * acknowledgements.
+ */
 export type PartitionResult = { -readonly [K in keyof PartitionResponse]: PartitionResponse[K] };
 
 /** A produce request in progress. */
 export interface Attempt {
   readonly request: ProduceRequest;
   readonly context: RequestContext;
-  /** Promises that some of the results depend on. */
+  /** The pending waits for replication or for a flush. The response is sent when all have settled. */
   readonly waits: Promise<void>[];
   /** The coordinator's results for the partitions of a transaction. */
   readonly admissions: Admissions | undefined;
@@ -67,7 +70,10 @@ function countRefusal({ replicas }: BrokerContext, name: string | undefined, ind
   replicas.counters.onRefusedAppend(partition?.traffic);
 }
 
-/** The result; a promise when the batch must be prepared first. */
+/**
+ * Tries to append a batch and returns the partition's result. Returns a promise instead if the batch must first be
+ * prepared asynchronously.
+ */
 function tryAppend(
   broker: BrokerContext,
   name: string | undefined,
@@ -99,7 +105,7 @@ function tryAppend(
   return answer;
 }
 
-/** Passes a batch through the steps of its topic; null when it may be appended. */
+/** Runs the admission steps of the topic on a batch. Returns null if the batch may be appended. */
 function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
   const { steps, rechecks } = offer.partition.settings.admission;
   if (prepared !== undefined) {
@@ -125,7 +131,7 @@ function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused
   return isWhole(refused) ? { ...refusal, logStartOffset: partition.log.logStartOffset } : refusal;
 }
 
-/** Adds the wait for the acknowledgement to the request, once. */
+/** Adds to the request's `waits` what its `acks` setting requires for this batch: replication, or a flush to disk. */
 function awaitAcks(
   broker: BrokerContext,
   partition: Partition,
@@ -169,7 +175,10 @@ function accepted(index: number, result: Extract<AppendResult, { error: null }>)
   };
 }
 
-/** Whether the log has checked the records, and not only their size and checksum. */
+/**
+ * Returns whether the log rejected the batch because of its records or producer state, and not because of its size, its
+ * checksum or a disk error.
+ */
 function isWhole({ error }: AppendRefused): boolean {
   return error !== "corrupt-message" && error !== "message-too-large" && error !== "record-list-too-large" &&
     error !== "storage-error" && error !== "no-space";

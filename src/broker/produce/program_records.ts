@@ -14,8 +14,8 @@ import { type Principal, principalText } from "../../security/principal.ts";
 import type { Access, Asker } from "../../server/access/access.ts";
 
 /**
- * Brokers also write to the topic, to report the status of programs. A client with a delegation token may not deploy,
- * because a program outlives the token.
+ * Returns whether the client may write to the programs topic. Brokers may, because they report the status of programs
+ * there. A client with a delegation token may not, because a program would outlive the token.
  */
 export function mayWritePrograms(access: Access, asker: Asker): boolean {
   if (access.has(asker, ClusterRight.CLUSTER_ACTION)) return true;

@@ -34,7 +34,7 @@ export interface Recompression {
   readonly batch: BatchView;
   readonly compression: CompressionName;
   readonly compressionLevel?: number;
-  /** The limit for decompressed records; larger batches are refused. */
+  /** The maximum decompressed size of the records, in bytes. A larger batch is rejected. */
   readonly mostBytes: number;
 }
 
@@ -58,16 +58,16 @@ export function recompressionOf(records: Uint8Array, config: TopicConfig): Recom
   return { batch, compression, mostBytes, ...(compressionLevel === undefined ? {} : { compressionLevel }) };
 }
 
-/** A recompressed batch. */
+/** A batch that is ready to append, after recompression if that was needed. */
 export interface ReadyBatch {
   readonly records: Uint8Array;
-  /** The result of the check of its records, if there was one. */
+  /** The result of validating the batch's records, if they were already validated. */
   readonly checked?: SoundRecords;
 }
 
 /**
- * The batch in the topic's codec, or `records` unchanged when {@link recompressionOf} returns null. Decompression stops
- * as soon as the batch is certain to exceed `max.message.bytes`.
+ * Recompresses a batch with the topic's codec. Returns `records` unchanged if {@link recompressionOf} returns null.
+ * Decompression stops as soon as the batch is certain to exceed `max.message.bytes`.
  */
 export function inTopicCodec(
   records: Uint8Array,
@@ -92,7 +92,10 @@ export function inTopicCodec(
   }
 }
 
-/** The producer's error when recompression failed. Throws errors that are not the batch's fault. */
+/**
+ * Converts a recompression error into the rejection for the producer. Rethrows errors that were not caused by the
+ * batch.
+ */
 export function refuseRecompression(error: unknown): AppendRefused {
   if (isTooLarge(error)) return { error: "message-too-large", message: TOO_LARGE };
   if (!(error instanceof DecodeError)) throw error;

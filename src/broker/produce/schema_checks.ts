@@ -29,7 +29,7 @@ export class SchemaChecks {
   readonly #open: () => Promise<RegisteredSchemas>;
   readonly #work: { readonly loop: Loop; readonly what: string };
 
-  /** `open` is called for the first batch that has to be checked. */
+  /** `open` opens the schema registry. It is called only when a batch has to be checked. */
   constructor(open: () => Promise<RegisteredSchemas>, loop: Loop) {
     this.#open = open;
     this.#work = { loop, what: "checking schemas" };
@@ -50,7 +50,7 @@ export class SchemaChecks {
       const refused = await runSteps(this.#refusedOf(recordsOf(batch, { payload }), place), this.#work);
       return refused.length === 0 ? null : refuseNamed(refused, "invalid-record");
     } catch (error) {
-      // The error is retriable, because the batch itself may be valid.
+      // The schemas could not be read. The producer gets a retriable error, because the batch itself may be valid.
       return { error: "storage-error", message: `produce: the schemas cannot be read: ${messageOf(error)}` };
     } finally {
       discard(payload, batch.payload);
@@ -87,7 +87,10 @@ class BatchCheck {
   readonly #checksData: boolean;
   readonly #schemas: RegisteredSchemas;
   #group: Open[] = [];
-  /** Whether the cache has all schemas that were registered before the batch arrived. */
+  /**
+   * Whether the schema cache was refreshed for this batch, so that it has every schema registered before the batch
+   * arrived.
+   */
   #isFresh = false;
   #isAtLimit = false;
 
@@ -101,7 +104,7 @@ class BatchCheck {
     return this.#group.length >= GROUP_SIZE;
   }
 
-  /** Whether the other records need no check, because the batch is refused anyway. */
+  /** Whether checking can stop early, because the batch is already rejected and no more errors would be reported. */
   get isOver(): boolean {
     return this.#isAtLimit || this.refused.length >= MAX_NAMED;
   }
@@ -162,7 +165,10 @@ class BatchCheck {
     return schema !== null && (subject === null || schema.isOf(subject));
   }
 
-  /** Like {@link #isOf}, after a refresh from the registry. Rejects the record if the schema is not registered. */
+  /**
+   * Refreshes the schema cache, then checks whether the schema is registered under `subject`. If not, rejects the
+   * record and returns false.
+   */
   async #isOfNow(open: Open, subject: string | null): Promise<boolean> {
     if (!this.#isFresh) await this.#schemas.refresh();
     this.#isFresh = true;

@@ -16,7 +16,7 @@ export interface SchemaRules {
   readonly isDataChecked: boolean;
 }
 
-/** Null for a topic without schema validation. */
+/** Reads the schema validation rules from a topic's configs. Returns null if the topic does not validate schemas. */
 export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
   const parts: PartRule[] = [];
   if (config["confluent.key.schema.validation"] || config["redpanda.key.schema.id.validation"]) {
@@ -36,7 +36,10 @@ export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
   return parts.length === 0 ? null : { parts, isDataChecked: config["schema.data.validation"] };
 }
 
-/** The value set under either config name. The default of the other name is ignored. */
+/**
+ * Returns the subject name strategy from the Confluent and Redpanda variants of the config. A value other than the
+ * default, `TopicNameStrategy`, wins.
+ */
 function strategyOf(names: readonly string[]): SubjectNameStrategy {
   const chosen = names.map((name) => name.slice(name.lastIndexOf(".") + 1) as SubjectNameStrategy);
   return chosen.find((one) => one !== "TopicNameStrategy") ?? "TopicNameStrategy";

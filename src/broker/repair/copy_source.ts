@@ -1,6 +1,7 @@
 /**
- * Finds copies of missing batches on the other replicas, and decides when no copy exists. Only the leader makes that
- * decision, after every replica has responded and remote storage was checked; followers copy the decision.
+ * Finds copies of a replica's missing batches on the other replicas, or decides that the batches are lost. Only the
+ * leader declares a loss, after every replica has responded and remote storage was checked. Followers adopt the
+ * leader's decision.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
@@ -14,7 +15,7 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 
 const STORE = "remote storage";
 
-/** The data that one replica has from the start of a range up to the offset `to`. */
+/** What another replica has for the first part of a missing offset range. That part ends at the offset `to`. */
 type Holding =
   | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
   /** The replica's log has no batch at these offsets, and the replica knows of no damage. */
@@ -25,7 +26,7 @@ type Holding =
    */
   | { readonly kind: "nothing"; readonly to: number };
 
-/** The best copy that the replicas have for the first offsets of a range. */
+/** Searches the other replicas and remote storage for a copy of the first offsets of `range`. */
 export async function findCopy(
   others: Pick<OtherReplicas, "of" | "ask">,
   partition: Partition,
@@ -57,7 +58,10 @@ export async function findCopy(
   return { kind: isEveryoneHeard && isStoreHeard || log.integrity.isLossAccepted ? "lost" : "unknown", to };
 }
 
-/** A segment that is completely missing is not fetched: consumers read it from remote storage. */
+/**
+ * Looks for a copy of the range in remote storage. A segment that is completely missing is not downloaded, because
+ * consumers can read it remotely.
+ */
 async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy> {
   const { log, tier } = partition;
   const { segments, logStartOffset, copiedTo } = log;
@@ -79,7 +83,8 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy
     if (held.kind === "gap") return noRecords(held.to, STORE);
     if (held.kind === "placeholder") return { kind: "lost", to: held.to };
   } catch (error) {
-    // A store error is ignored here: the tier reports a damaged object, and the next attempt reads it again.
+    // Ignores errors of remote storage. The partition's tier reports a damaged object itself, and the next repair
+    // attempt reads the object again.
     if (!(error instanceof StoreError)) throw error;
   }
   return { kind: log.integrity.isLossAccepted ? "lost" : "unknown", to };
@@ -110,7 +115,7 @@ function holdingOf(
     return { kind: end <= sameUpTo || isOurs(cursor) ? "gap" : "nothing", to: end };
   }
   if (isPlaceholder(cursor)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
-  // The log start offset may lie inside a batch.
+  // Accepts a first batch that begins before `from` if `from` is the log start offset, which may lie inside a batch.
   let end = from === log.logStartOffset ? Math.min(from, cursor.baseOffset) : from;
   let bytes = 0;
   do {

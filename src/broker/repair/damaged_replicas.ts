@@ -1,8 +1,8 @@
 /**
- * Manages replicas that are damaged, short or offline, until they are repaired. Such a replica is reported to the
+ * Repairs replicas whose log is damaged, offline or short (missing its last records). Such a replica is reported to the
  * controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858). The controller then removes it from the
- * ISR and lets another replica lead. The last in-sync replica stays, and serves the records that it has. In both cases
- * the replica is repaired from all the others. Kafka leaves this to the operator.
+ * ISR and elects another leader. If it is the last in-sync replica, it stays and serves the records that it has. In
+ * both cases it is repaired from the other replicas. Kafka leaves this to the operator.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -27,7 +27,9 @@ export interface DamagedReplicasParts extends Pick<Platform, "clock" | "timers">
   readonly others: Pick<OtherReplicas, "of" | "ask">;
   /** Whether a broker can be reached, as far as is known. */
   readonly isAlive: (id: NodeId) => boolean;
-  /** The results of {@link DamagedReplicas.isLost} and {@link DamagedReplicas.mayFollow} may have changed. */
+  /**
+   * Called when {@link DamagedReplicas.isLost} or {@link DamagedReplicas.mayFollow} may have changed for the partition.
+   */
   readonly onChanged: (partition: Partition) => void;
 }
 
@@ -37,7 +39,7 @@ export interface MissingRecords extends OffsetRange {
   readonly isLost: boolean;
 }
 
-/** The back-off after an attempt that did not fix the problem; it doubles each time. */
+/** The first back-off between repair attempts. It doubles after each attempt, up to `MAX_PAUSE_MS`. */
 const FIRST_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 2_000;
 /** The interval of attempts to open an offline log. */
@@ -45,8 +47,8 @@ const REOPEN_MS = 2_000;
 /** How long the directory of an open log may be missing before the log starts again from scratch. */
 const ABSENT_MS = 60_000;
 /**
- * The concurrency limits. A repair reads and writes whole segments, but an end check usually costs only one small
- * request.
+ * How many repairs and how many log end checks may run at once. A repair reads and writes whole segments, while an end
+ * check usually needs only one small request.
  */
 const REPAIRS_AT_ONCE = 2;
 const END_CHECKS_AT_ONCE = 64;
@@ -55,7 +57,10 @@ const END_CHECKS_AT_ONCE = 64;
 interface Care {
   /** Ends the pause between two attempts. */
   wake: () => void;
-  /** When the log was first seen offline, and when it last failed to open; monotonic milliseconds. */
+  /**
+   * When the log was first seen offline (`offlineSinceMs`), and when reopening it was last tried (`triedMs`), in
+   * monotonic milliseconds.
+   */
   offlineSinceMs: number | null;
   triedMs: number;
   /** The last logged failure. */
@@ -77,7 +82,8 @@ export class DamagedReplicas {
     if (!this.#cares.has(partition)) return false;
     const { state, localId, log } = partition;
     const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
-    // A short log needs no repair. It only has to leave the ISR, and it cannot join again until it has caught up.
+    // A log that lacks only its last records needs no repair. It is reported as lost just to remove it from the ISR,
+    // which it rejoins once it has caught up.
     if (!log.integrity.needsRepair && !this.#parts.logs.mayReopen(log)) {
       return log.isShort && isHeld && state.isr.includes(localId);
     }
@@ -85,8 +91,8 @@ export class DamagedReplicas {
   }
 
   /**
-   * Whether a follower may fetch. A damaged follower must wait until it counts as lost; otherwise it could catch up and
-   * join the ISR.
+   * Returns whether a follower may fetch. A damaged follower outside the ISR must wait until the metadata marks it as
+   * lost; otherwise it could catch up and join the ISR.
    */
   mayFollow({ log, state, localId, isPaused }: Partition): boolean {
     if (isPaused) return false;
@@ -94,7 +100,10 @@ export class DamagedReplicas {
       directoryOf(state, localId) === LOST_DIRECTORY;
   }
 
-  /** Called when a partition has a new role, or its log is damaged or offline. Does nothing for an intact partition. */
+  /**
+   * Starts repairing a partition if it needs that and no repair is running. Called when the partition gets a new role,
+   * or its log becomes damaged or offline.
+   */
   look(partition: Partition): void {
     if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
     const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null };
@@ -107,7 +116,7 @@ export class DamagedReplicas {
     for (const care of this.#cares.values()) care.wake();
   }
 
-  /** An operator accepts the loss of the records that a replica lacks. Throws DiskError. */
+  /** Records that an operator has accepted the loss of the records that this replica lacks. Throws DiskError. */
   async acceptLoss(partition: Partition): Promise<void> {
     const missing = missingRecords(partition.log);
     if (missing.length === 0) return;
@@ -198,8 +207,8 @@ export class DamagedReplicas {
 }
 
 /**
- * Finds the last missing segment that remote storage has, and drops the local segments up to it. Consumers then read
- * these segments from remote storage.
+ * Finds the last missing segment that has a copy in remote storage, and drops the local segments up to and including
+ * it. Consumers then read those offsets from remote storage.
  */
 function leaveToStore(log: PartitionLog): void {
   const last = log.segments.list.findLast((segment) =>
@@ -216,7 +225,10 @@ function missingRecords({ integrity, isShort, logEndOffset }: PartitionLog): Mis
   return isShort ? [...inside, { from: logEndOffset, to: integrity.expectedEnd, isLost: false }] : inside;
 }
 
-/** The missing offsets for reports: a leader also lists the offsets that its remote storage has lost. */
+/**
+ * Returns the missing offset ranges of a replica, for metrics and reports. A leader also includes the ranges that
+ * remote storage has lost.
+ */
 export function reportedMissing({ log, tier }: Partition): MissingRecords[] {
   const local = missingRecords(log);
   return tier === null ? local : [...tier.missing.map((range) => ({ ...range, isLost: true })), ...local];

@@ -20,9 +20,9 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
- * Queries every live replica once. If the log is known to be short, the check also waits for the other replicas, or for
- * an operator. Offsets that no replica has are then marked as a range to repair, so that they are not assigned to other
- * records. Throws DiskError.
+ * Asks every live replica for its log end, and copies the records that the local log lacks. If the local log is known
+ * to be short, the check completes only when all replicas have responded or an operator has accepted the loss. Offsets
+ * that no replica has are then marked for repair, so that new records do not reuse them. Throws DiskError.
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
@@ -48,8 +48,8 @@ export async function checkEnd(others: Others, partition: Partition): Promise<vo
 }
 
 /**
- * The first offset at which another replica has records that the local replica should have. Null if there are no such
- * records.
+ * Returns the offset from which the local replica must copy records from the replica `other`, or null if there is
+ * nothing to copy.
  */
 function continuationOf(partition: Partition, other: ReplicaAnswer): number | null {
   const own = historyOf(partition);
@@ -63,7 +63,8 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
   // Clients may have seen the records that this leader has committed, so those are never replaced.
   if (partition.repeatsEndCheck && common < partition.log.highWatermark) return null;
-  // The leader of a later epoch had all committed records, so the rest of this log was never committed.
+  // If the other replica has a later epoch, its records replace ours from the point of divergence. That epoch's leader
+  // had all committed records, so our diverging records were never committed.
   return otherEpoch > ownEpoch && common > 0 ? common : null;
 }
 
@@ -101,13 +102,16 @@ async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswe
   return await log.flush();
 }
 
-/** Extends the log with the response for `offset`. Returns false if the log rejects the data. */
+/**
+ * Appends the data that another replica returned for `offset` to the local log. Returns false if the log rejects the
+ * data.
+ */
 async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: number): Promise<boolean> {
   const { batches, missingTo } = answer;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
   const logStartOffset = Math.max(answer.logStartOffset, log.logStartOffset);
-  // The other replica has deleted all offsets of this log, by retention or DeleteRecords. Its log start may be in the
-  // middle of a batch.
+  // Restarts the local log at the other replica's first batch, because that replica has deleted all our offsets (by
+  // retention or DeleteRecords). The batch may begin before that replica's log start offset.
   if (logStartOffset >= log.logEndOffset && Math.min(baseOffset, offset) !== log.logEndOffset) {
     const start = Math.min(baseOffset, offset);
     await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));

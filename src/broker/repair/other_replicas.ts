@@ -15,11 +15,14 @@ import { BatchCursor, verifyBatch } from "../../records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { Peers } from "../peers.ts";
 
-/** Kafka lets a request with this id read from followers too, up to their high watermark. */
+/**
+ * Kafka's special replica id for debugging. A Fetch with this id may also read from followers, up to their high
+ * watermark.
+ */
 const DEBUGGING_REPLICA_ID = -2;
 /**
- * The probe timeout applies to a response without records, which a new leader waits for. The copy timeout applies to a
- * response with records.
+ * Timeouts of requests to other replicas. A probe returns no records and has a short timeout, because a new leader
+ * waits for it. A copy returns records and may take longer.
  */
 const PROBE_TIMEOUT_MS = 2_000;
 const COPY_TIMEOUT_MS = 15_000;
@@ -30,7 +33,7 @@ export interface History {
   readonly logEndOffset: number;
 }
 
-/** The response of a replica. */
+/** Another replica's response to a repair fetch. */
 export interface ReplicaAnswer extends History {
   readonly id: NodeId;
   readonly logStartOffset: number;
@@ -63,7 +66,10 @@ export class OtherReplicas {
     );
   }
 
-  /** Null when the replica cannot provide a result now. With `maxBytes` 0 the response has no batches. */
+  /**
+   * Sends a repair fetch for `offset` to the replica on broker `id`. Returns null if the replica cannot respond now.
+   * With `maxBytes` 0, the response has no batches.
+   */
   async ask(
     partition: Partition,
     id: NodeId,
@@ -91,7 +97,7 @@ export class OtherReplicas {
       const { logStartOffset, highWatermark } = data;
       return {
         ...{ id, logStartOffset, highWatermark, missingTo: response.missingTo },
-        // Kafka and older releases report neither value.
+        // Kafka and older Sluice releases report neither the log end offset nor the epochs, so both have a fallback.
         logEndOffset: Math.max(response.logEndOffset, highWatermark),
         epochs: response.epochs ?? [],
         batches: soundBatches(data.records ?? new Uint8Array(0)),
@@ -104,7 +110,9 @@ export class OtherReplicas {
   }
 }
 
-/** The whole batches of a response. Throws when one is corrupt. */
+/**
+ * Verifies the batches of a response and returns them without a trailing partial batch. Throws if a batch is corrupt.
+ */
 function soundBatches(records: Uint8Array): Uint8Array {
   const cursor = new BatchCursor(records);
   while (cursor.next()) {

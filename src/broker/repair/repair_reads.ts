@@ -14,7 +14,9 @@ import type { BrokerContext } from "../context.ts";
 /** The maximum size of a response. The first batch may exceed it. */
 export const REPAIR_BYTES = 2 * 1024 * 1024;
 
-/** Reads the first partition of the request. An error means that the sender should retry. */
+/**
+ * Serves a repair fetch; only the first partition of the request is read. An error response tells the sender to retry.
+ */
 export async function answerRepair(
   { access, replicas }: BrokerContext,
   request: FetchRequest,
@@ -49,7 +51,8 @@ export async function answerRepair(
       partitions: [{ ...answer, abortedTransactions: null, records: read.records }],
     }],
     logEndOffset,
-    // Compaction may have removed all batches between the offset and the next damaged range.
+    // The end of the range for which this replica has no batches. Besides a damaged range, this covers offsets whose
+    // batches compaction has removed.
     missingTo: missing?.to ??
       (read === NO_RECORDS && isThere && partitionMaxBytes > 0
         ? log.integrity.unreadableFrom(fetchOffset)?.from ?? logEndOffset

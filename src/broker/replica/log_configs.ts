@@ -10,7 +10,7 @@ export function logConfigOf(topic: TopicConfig): LogConfig {
   return config;
 }
 
-/** Thousands of topics may share the same configs. */
+/** Caches the log config of each topic config, because thousands of topics may share one config object. */
 const known = new WeakMap<TopicConfig, LogConfig>();
 
 function translate(topic: TopicConfig): LogConfig {
@@ -41,8 +41,8 @@ function translate(topic: TopicConfig): LogConfig {
 }
 
 /**
- * With remote storage, `local.retention.*` limits the local log. A value of -2 means that the topic's overall limit
- * applies.
+ * Converts a topic's retention configs. With remote storage, `local.retention.*` limits the local log; the value -2
+ * means the same limit as `retention.*`.
  */
 function retentionOf(
   topic: TopicConfig,
@@ -79,7 +79,7 @@ export function isCordoned(config: BrokerConfig, directory: string): boolean {
   return cordoned.includes("*") || cordoned.includes(directory);
 }
 
-/** Converts a percentage in which -1 means no limit. */
+/** Converts a percentage config to a number, or to null for -1 (no limit). */
 export function percentOrNull(percent: number): number | null {
   return percent < 0 ? null : percent;
 }

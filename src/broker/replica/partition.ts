@@ -1,9 +1,10 @@
 /**
  * One partition with a replica on this broker: its log, leader, in-sync replicas and high watermark. Consumers may read
- * up to the high watermark, and acks=all waits for it. A leader with followers has a {@link LeaderState}; a single
- * replica has none. A follower gets its records from the fetcher for its leader, which also truncates the log where it
- * diverges. In two cases this broker does not act as leader although the metadata says so: while the log is being
- * truncated, and while its end may lack records that other replicas have.
+ * up to the high watermark, and acks=all waits for it. A leader with followers has a {@link LeaderState}. A follower
+ * gets its records from a fetcher, which also truncates its log where it diverges from the leader's.
+ *
+ * An elected broker does not act as leader in two cases: while its log is being truncated, and until the "end check"
+ * has shown that no other replica has records beyond its log end.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -29,8 +30,9 @@ import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/le
 
 const SINGLE_REPLICA = 1;
 /**
- * The timeout for a follower's response in the end check. The response may not come: a starting follower fetches before
- * it serves requests, and Kafka and older releases never respond to repair requests.
+ * How long a leader that compares its log end with the other replicas waits for a follower that was ahead of it. The
+ * follower may never respond: a starting broker fetches before it serves requests, and Kafka and older Sluice releases
+ * do not serve repair fetches.
  */
 const AHEAD_TIMEOUT_MS = 10_000;
 const NOBODY: readonly NodeId[] = [];
@@ -48,7 +50,7 @@ export class Partition {
   #settings: PartitionSettings;
   readonly #context: PartitionContext;
   readonly #waiters = new OffsetWaiters();
-  /** Waits until all replicas have deleted the records. */
+  /** The DeleteRecords requests that wait until all live replicas have deleted the records. */
   readonly #deletions = new OffsetWaiters();
   #state: PartitionImage;
   #isLeader = false;
@@ -60,11 +62,12 @@ export class Partition {
   #cutting: Promise<void> | null = null;
   #isPaused = false;
   #isEndCheckDue = false;
-  /**
-   * The replicas that the end check has covered since this broker was elected, including those that did not respond.
-   */
+  /** The replicas whose log end this broker has compared, or tried to compare, with its own since it was elected. */
   #comparedWith: readonly NodeId[] = NOBODY;
-  /** The last follower that was ahead of this leader, and the deadline for its response. */
+  /**
+   * The last follower that had records beyond this leader's log end, and the deadline for its response to the end
+   * check.
+   */
   #ahead: { readonly id: NodeId; readonly untilMs: number } | null = null;
   #closed = false;
 
@@ -98,7 +101,10 @@ export class Partition {
     if (this.acksNeedFlush && this.#isLeader) void this.flushed(copy.logEndOffset);
   }
 
-  /** The state from the metadata log, or from the controller's response to this leader when that is newer. */
+  /**
+   * The partition's leader, replicas and ISR. They come from the metadata log, or from an AlterPartition response if
+   * that is newer.
+   */
   get state(): PartitionImage {
     return this.#state;
   }
@@ -131,7 +137,7 @@ export class Partition {
     return isKnown || this.log.logStartOffset === 0 ? this.startOffset : -1;
   }
 
-  /** The offset up to which every replica in sync has the log; consumers read below it. */
+  /** The offset below which every in-sync replica has all records. Consumers can read only below it. */
   get highWatermark(): number {
     return this.log.highWatermark;
   }
@@ -166,7 +172,10 @@ export class Partition {
     return this.#isElected && (this.#isEndCheckDue || this.#log.isShort);
   }
 
-  /** Whether the end check is repeated for a late follower, after this broker has begun to serve as the leader. */
+  /**
+   * Whether this broker had already started to lead and is now comparing its log end again, because a follower turned
+   * out to be ahead.
+   */
   get repeatsEndCheck(): boolean {
     return this.#ahead !== null;
   }
@@ -196,7 +205,7 @@ export class Partition {
     this.#state = state;
     const wasLeader = this.#isLeader;
     const { localId, log } = this;
-    // A leader has added this replica to the ISR, so it has every committed record.
+    // A leader has just added this replica to the ISR, which proves that the local log has every committed record.
     if (state.isr.length > 1 && state.isr.includes(localId) && !before.isr.includes(localId)) {
       log.integrity.isEndProven = true;
       log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
@@ -238,7 +247,7 @@ export class Partition {
 
   /** Appends batches; the log validates them and assigns their offsets in place. Call it only on the leader. */
   append(records: Uint8Array, options: Omit<AppendOptions, "leaderEpoch" | "marker"> = {}): AppendResult {
-    // Object spread would be ten times slower here.
+    // Copies the fields one by one, because object spread would be ten times slower on this hot path.
     const { origin, guard, checked } = options;
     return this.#append(records, { leaderEpoch: this.leaderEpoch, origin, guard, checked });
   }
@@ -256,11 +265,13 @@ export class Partition {
     this.#leading?.onAppend(this.log.logEndOffset);
     const result = this.log.append(records, options);
     if (result.error !== null || result.duplicate) return result;
-    // After this append, no other replica can have records that continue this log.
+    // Marks the log end as final. After this leader has appended, no other replica can have records that continue this
+    // log.
     this.#log.integrity.isEndProven = true;
     this.fetches.onAppended(records.length);
     if (!this.log.mustFlushForAck) this.#advance();
-    // With acks=0 the producer does not wait for the disk, but consumers can read the records only after a flush.
+    // Starts a flush even if the producer does not wait for it (acks=0), because consumers can read the records only
+    // after the flush.
     else void this.flushed(result.lastOffset + 1);
     this.fetches.replicas.onReadable(records.length);
     return result;
@@ -331,11 +342,14 @@ export class Partition {
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
-    // The high watermark may advance now, because the wait for an out-of-sync replica may have timed out.
+    // Tries to advance the high watermark, because the wait for an out-of-sync follower may have timed out.
     this.#advance();
   }
 
-  /** The ISR to request from the controller; null when it need not change, or a request is in progress. */
+  /**
+   * Returns the new ISR to request from the controller. Returns null if no change is needed, or if a request is already
+   * in progress.
+   */
   proposeIsr(brokerEpoch: number): IsrProposal | null {
     // A leader with an offline log does not change the ISR. Its followers cannot fetch, but one of them should become
     // the leader.
@@ -347,7 +361,10 @@ export class Partition {
     return members === null ? null : { members, leaderEpoch, partitionEpoch };
   }
 
-  /** Whether the response to a proposal is still relevant: no newer state is known. */
+  /**
+   * Returns whether an ISR proposal is still current: this broker is still the elected leader, and the partition's
+   * state has not changed since.
+   */
   isCurrent({ leaderEpoch, partitionEpoch, members }: IsrProposal): boolean {
     return this.#isElected && leaderEpoch === this.#state.leaderEpoch &&
       partitionEpoch === this.#state.partitionEpoch &&
@@ -360,7 +377,7 @@ export class Partition {
     if (this.#isLeader) this.#advance();
   }
 
-  /** The end of the latest epoch at or before `epoch`, according to this log (KIP-279). */
+  /** Returns the latest leader epoch at or before `epoch` in this log, with its end offset (KIP-279). */
   endOfEpoch(epoch: number): EpochEnd {
     if (epoch === this.leaderEpoch) return { epoch, endOffset: this.log.logEndOffset };
     return this.log.epochs.endOffsetFor(epoch, this.log.logEndOffset);
@@ -372,7 +389,10 @@ export class Partition {
     this.fetches.finish();
   }
 
-  /** Retention has raised the log start offset. Followers get it with the next response, even without new records. */
+  /**
+   * Called when retention has raised the log start offset. Notifies waiting fetches, so that followers get the new
+   * offset even without new records.
+   */
   #onExpired(): void {
     this.fetches.replicas.onReadable(0);
     this.fetches.onLogChanged();
@@ -434,7 +454,10 @@ export class Partition {
     await this.cut(task);
   }
 
-  /** The end of the log was compared with these replicas; the others did not respond. */
+  /**
+   * Completes the end check, in which an elected replica compares its log end with the other replicas. `compared` lists
+   * those that responded.
+   */
   onEndChecked(compared: readonly NodeId[]): void {
     const ahead = this.#ahead;
     if (ahead !== null && !compared.includes(ahead.id) && this.#context.clock.monotonicMs() < ahead.untilMs) {
@@ -448,8 +471,8 @@ export class Partition {
   }
 
   /**
-   * Handles a follower that has records that this leader lacks. Returns true if the follower must not truncate yet,
-   * because this log may have lost those records; the leader then repeats its end check.
+   * Handles a follower that has records beyond this leader's log. If this log may have lost those records, the leader
+   * compares log ends again and returns true: the follower must not truncate yet.
    */
   onFollowerAhead(id: NodeId): boolean {
     if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
@@ -472,7 +495,8 @@ export class Partition {
     this.#alone = state.replicas.length === SINGLE_REPLICA;
     if (this.#isElected && before?.leader !== state.leader) {
       this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      // An unclean election abandons the records of the replicas that are down.
+      // After an unclean election, all replicas count as already compared, because such an election gives up the
+      // records of the replicas that are down.
       const isGivenUp = state.leaderRecoveryState !== 0 &&
         before?.lastKnownElr.includes(state.leader) === false;
       this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
@@ -480,7 +504,7 @@ export class Partition {
     this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
     const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
     if (!this.#isLeader) {
-      // An elected leader keeps its state while it is paused, because it must remember the ISR that it has requested.
+      // An elected leader keeps its `LeaderState` while it is paused, because it must remember its pending ISR request.
       if (this.#isElected) this.#leading?.update(state, at);
       else this.#leading = null;
       if (!wasLeader) return;
@@ -497,12 +521,15 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // Starts a flush. Records that were appended as a follower count only once they are flushed, and there may be no
-    // other trigger.
+    // Flushes the records that this replica appended as a follower. With `flush.messages=1` they can be committed only
+    // after a flush, and nothing else may start one.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 
-  /** The proposal of a single replica. It only has to report that its log is complete (KIP-704). */
+  /**
+   * Builds the ISR proposal of a partition with a single replica. It is needed only to report that the leader has
+   * recovered after an unclean election (KIP-704).
+   */
   #proposeAlone(brokerEpoch: number): readonly IsrMember[] | null {
     if (this.#state.leaderRecoveryState === 0) return null;
     return [{ brokerId: this.#context.nodeId, brokerEpoch }];
@@ -513,7 +540,7 @@ export class Partition {
     return this.acksNeedFlush ? this.log.flushedOffset : this.log.logEndOffset;
   }
 
-  /** The progress of this replica, for the leader. */
+  /** The leader's current high watermark, log end offset and time, against which followers are checked. */
   get #point(): LeaderPoint {
     const nowMs = this.#context.clock.monotonicMs();
     return { highWatermark: this.highWatermark, endOffset: this.log.logEndOffset, nowMs };
@@ -536,8 +563,8 @@ export class Partition {
 
   #replicatedOffset(): number {
     if (this.#alone) return this.#localEndOffset();
-    // The high watermark does not advance with too few in-sync replicas, because a replica in the ELR could lack the
-    // records (KIP-966).
+    // Holds the high watermark while the ISR is below min.insync.replicas. Otherwise an eligible leader replica (ELR,
+    // KIP-966) could lack committed records.
     if (this.#leading === null || !this.hasEnoughInSync) return -1;
     const nowMs = this.#context.clock.monotonicMs();
     return this.#leading.replicatedOffset(this.#localEndOffset(), this.log.logEndOffset, nowMs);

@@ -15,7 +15,7 @@ export interface PartitionIdentity {
   readonly index: number;
 }
 
-/** The settings of its topic. */
+/** The settings of a partition that come from its topic's configs. */
 export interface PartitionSettings {
   readonly minInSyncReplicas: number;
   /** The steps that producer batches pass before the append. */
@@ -35,9 +35,9 @@ export interface PartitionContext extends LeaderContext {
   readonly onIsrWish: (partition: Partition) => void;
   /** Called when the partition starts or suspends its role without a metadata change. */
   readonly onLateRole: (partition: Partition) => void;
-  /** The log of the partition is damaged, or has gone offline. */
+  /** Called when the partition's log is damaged or has gone offline. */
   readonly onDamaged: (partition: Partition) => void;
-  /** Retention has removed records of the partition. */
+  /** Called when retention has removed records of the partition. */
   readonly onExpired: (partition: Partition) => void;
 }
 

@@ -42,21 +42,21 @@ export interface ReplicaManagerParts
   readonly events: ReplicaEvents;
 }
 
-/** The listeners of partitions. */
+/** The callbacks through which the replica manager reports partition events to the rest of the broker. */
 export interface ReplicaEvents {
-  /** A leader wants another ISR. */
+  /** Called when a partition's leader wants to change its ISR. */
   readonly onIsrWish: (partition: Partition) => void;
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
-  /** Called when a partition takes its role with a delay, after the metadata that assigned the role was applied. */
+  /** Called when a partition becomes leader or follower late, after the metadata change was already applied. */
   readonly onLateRole: (partition: Partition) => void;
   /** Called when a partition is opened late, because its log could not be opened earlier. */
   readonly onLate: (partition: Partition) => void;
   /** Called when a partition is removed from this broker. */
   readonly onGone: (partition: Partition) => void;
-  /** A partition's log is damaged, or has gone offline. */
+  /** Called when a partition's log is damaged or has gone offline. */
   readonly onDamaged: (partition: Partition) => void;
-  /** Retention has removed records of a partition. */
+  /** Called when retention has removed records of a partition. */
   readonly onExpired: (partition: Partition) => void;
   /** Called when a partition has moved to another log directory. */
   readonly onMoved: (partition: Partition) => void;
@@ -68,7 +68,7 @@ interface HostedTopic {
   readonly name: string;
   config: TopicConfig;
   admission: Admission;
-  /** By index; undefined where this broker has no replica. */
+  /** The topic's partitions by index. An entry is undefined if this broker has no replica of that partition. */
   readonly partitions: (Partition | undefined)[];
   /** The partitions whose logs are not open, by index. */
   readonly unopened: Map<number, Unopened>;
@@ -76,7 +76,7 @@ interface HostedTopic {
 
 /** A partition of this broker whose log is not checked yet, or could not be opened. */
 interface Unopened {
-  /** Its state in the metadata. */
+  /** The partition's leader, replicas and ISR from the metadata. */
   readonly state: PartitionImage;
   /** Whether the failure is transient (too many open files, or no disk space), so the open is retried. */
   readonly isPassing: boolean;
@@ -87,7 +87,7 @@ const REOPEN_DELAY_MS = 5_000;
 
 export class ReplicaManager {
   readonly counters = new BrokerCounters();
-  /** The quotas of replicas that are not in sync. */
+  /** The replication quotas, which throttle replicas that are not in sync. */
   readonly quotas: ReplicationQuotas;
   /** The logs of all partitions, with their directories. */
   readonly logs: LogManager;
@@ -100,7 +100,7 @@ export class ReplicaManager {
   /** When each follower last fetched. */
   readonly #heardMs = new Map<NodeId, number>();
   #openAgain: Timer | null = null;
-  /** Whether the metadata is applied, so that a log without a partition counts as stray. */
+  /** True once the initial metadata is applied. From then on, a log that belongs to no partition counts as stray. */
   #knowsStrays = false;
   readonly events: ReplicaEvents;
 
@@ -135,7 +135,10 @@ export class ReplicaManager {
     return this.logs.directories.map((directory) => directory.path);
   }
 
-  /** Makes the log start offsets of all partitions survive a crash. Resolves with false when the disk fails. */
+  /**
+   * Writes the log start offsets of all partitions to a checkpoint, so that they survive a crash. Resolves with false
+   * on a disk error.
+   */
   async saveLogStartOffsets(): Promise<boolean> {
     try {
       await this.logs.checkpoint("logStartOffsets");
@@ -231,9 +234,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Renames the logs that the metadata does not assign to this broker. As in Kafka, they are not deleted. Their topics
-   * may have been deleted while this broker was down, but it is also possible that the metadata belongs to another
-   * cluster.
+   * Renames stray logs: those that the metadata does not assign to this broker. Usually their topics were deleted while
+   * this broker was down. As in Kafka, they are not deleted, because the metadata might belong to another cluster.
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
@@ -271,7 +273,10 @@ export class ReplicaManager {
     for (const partition of this.partitions()) partition.close();
   }
 
-  /** A broker is not eligible for the ISR if it is fenced, is stopping, or has restarted since its fetch. */
+  /**
+   * Returns whether a replica may be in the ISR. It may not if its broker is fenced, is stopping or has restarted since
+   * the fetch, or if its log directory is full or offline.
+   */
   #isEligible(id: NodeId, brokerEpoch: number, directory: Uuid): boolean {
     const broker = this.#parts.metadata.image.brokers.get(id);
     if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;
@@ -322,7 +327,8 @@ export class ReplicaManager {
       // Creates no new log if the partition's directory has failed. The disk may come back, so a second log in another
       // directory would only waste space.
       if (existing === undefined && hasFailed(directoryOf(state, nodeId))) return;
-      // The log of a deleted topic must not become data of a new topic with the same name (KIP-516).
+      // Moves an existing log aside if it has another topic id. The log of a deleted topic must not become the data of
+      // a new topic with the same name (KIP-516).
       if (existing !== undefined && existing.topicId !== null && existing.topicId !== id) {
         this.#setAside(name, index);
       }
@@ -436,7 +442,7 @@ export class ReplicaManager {
   }
 }
 
-/** The replication quotas, from the current configs. */
+/** Creates the replication quotas. Their rates follow changes of the broker's configs. */
 export function replicationQuotas(config: BrokerConfig, clock: ReplicaManagerParts["clock"]) {
   return {
     leader: new ByteQuota(clock, () => config.get("leader.replication.throttled.rate") ?? Infinity),

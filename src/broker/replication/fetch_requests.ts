@@ -17,7 +17,7 @@ type RequestTopics = FetchRequest["topics"];
 type ForgottenTopics = NonNullable<FetchRequest["forgottenTopicsData"]>;
 type RequestPartition = RequestTopics[number]["partitions"][number];
 
-/** The session fields and partitions of a request. */
+/** The fields of a Fetch request that the fetch session determines. */
 export interface SessionRequest {
   readonly sessionId: number;
   readonly sessionEpoch: number;
@@ -29,14 +29,14 @@ export class FetchRequests {
   readonly #maxBytes: number;
   #sessionId = 0;
   #epoch = INITIAL_EPOCH;
-  /** How many requests there have been. */
+  /** The number of Fetch requests built so far. */
   #count = 0;
   /** Partitions whose current state the leader does not know. */
   readonly #changed = new Set<FollowedPartition>();
-  /** Partitions that the leader knows and should forget, by {@link keyOf}. */
+  /** The partitions to remove from the leader's session with the next request, keyed by {@link keyOf}. */
   readonly #forgotten = new Map<string, FollowedPartition>();
 
-  /** `maxBytes` is the limit for one partition. */
+  /** `maxBytes` is the fetch size limit for each partition. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
@@ -46,7 +46,9 @@ export class FetchRequests {
     return this.#changed.size > 0;
   }
 
-  /** Whether the leader keeps a session, so that another request may be sent before the last one is answered. */
+  /**
+   * Whether a fetch session exists on the leader. Only then may a second request be sent before the first is answered.
+   */
   get isEstablished(): boolean {
     return this.#epoch !== INITIAL_EPOCH;
   }
@@ -56,12 +58,12 @@ export class FetchRequests {
     return this.#count;
   }
 
-  /** The partition is new, or its log has changed. */
+  /** Includes a partition in the next request, because it is new or its log has changed. */
   onChanged(one: FollowedPartition): void {
     this.#changed.add(one);
   }
 
-  /** The partition must not be fetched, temporarily or permanently. */
+  /** Removes a partition from the fetch session, because it must not be fetched now. */
   onUnready(one: FollowedPartition): void {
     this.#changed.delete(one);
     if (one.sentOffset < 0) return;
@@ -69,7 +71,7 @@ export class FetchRequests {
     this.#forgotten.set(keyOf(one), one);
   }
 
-  /** Begins a new session with the next request, which then holds all of `ready`. */
+  /** Makes the next request start a new fetch session, with all partitions in `ready`. */
   restart(ready: Iterable<FollowedPartition>): void {
     this.#epoch = INITIAL_EPOCH;
     this.#changed.clear();
@@ -91,7 +93,7 @@ export class FetchRequests {
     else if (isNew) this.#epoch = 1;
   }
 
-  /** The session's part of the next request. */
+  /** Builds the session fields and partition lists of the next Fetch request. */
   next(): SessionRequest {
     this.#count++;
     const sessionEpoch = this.#epoch;
@@ -110,7 +112,8 @@ export class FetchRequests {
       one.sentOffset = log.logEndOffset;
       one.sentLogStartOffset = log.logStartOffset;
       one.sentIn = this.#count;
-      // The request lists the partition again, perhaps in another epoch, so it must not also list it as forgotten.
+      // Takes the partition off the forgotten list. A request must not both list and forget a partition, which could
+      // happen after a leader epoch change.
       if (this.#forgotten.size > 0) this.#forgotten.delete(keyOf(one));
       addTo(byTopic, partition.topicId, {
         partition: partition.index,

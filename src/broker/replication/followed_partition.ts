@@ -1,6 +1,6 @@
 /**
- * One partition in the fetcher of its leader, for one leader epoch: the requested offset, and the handling of
- * responses. A new epoch gets a new object, so that late responses for the old one are ignored.
+ * A follower's fetch state for one partition in one leader epoch: it tracks the requested offset and applies the
+ * responses. Each leader epoch gets a new object, so that late responses from an older epoch are ignored.
  */
 
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
@@ -15,11 +15,11 @@ import type { ReplicationQuotas } from "./replication_quota.ts";
 /** A partition in a Fetch response. */
 export type FetchedData = Decoded<typeof fetch["response"]>["responses"][number]["partitions"][number];
 
-/** The next step of the fetcher. */
+/** The outcome of applying a Fetch response to one partition. It determines what the fetcher does next. */
 export type Taken =
   /** The log has grown, or there are changes to report to the leader: fetch again. */
   | "grown"
-  /** Nothing to send. */
+  /** Nothing has changed, so there is nothing to report to the leader. */
   | "idle"
   /** The log cannot accept the response now: retry after a delay. */
   | "retry"
@@ -43,13 +43,13 @@ export class FollowedPartition {
   isReady = true;
   /** Failures since the last success. */
   failures = 0;
-  /** Why the log refused the last fetched records; empty when it did not. */
+  /** The reason why the log rejected the last fetched records; empty if it accepted them. */
   refusal = "";
   /** Whether the last fetched records begin before the log's end. */
   isMisplaced = false;
   /**
-   * Whether this leader has compared the local log with its own log and found no divergence. Until then, the leader's
-   * offsets do not apply to the local log.
+   * Whether the leader has compared the local log with its own and found no divergence. Until then, the leader's high
+   * watermark and log start offset must not be applied locally.
    */
   #isMatched = false;
 
@@ -63,15 +63,15 @@ export class FollowedPartition {
   }
 
   /**
-   * Whether the response to this request can still be applied to the log. With two requests in progress, both responses
-   * may contain the same records.
+   * Returns whether the response to request `requestNumber` can still be applied to the log. The check is needed
+   * because two requests in flight may return the same records.
    */
   awaits(requestNumber: number): boolean {
     return this.isActive && this.isReady && this.sentIn <= requestNumber &&
       this.sentOffset === this.partition.log.logEndOffset;
   }
 
-  /** The quotas of this replica while it has not caught up (KIP-73). */
+  /** Returns the replication quotas that apply to this replica while it is catching up (KIP-73). */
   quotas({ follower, rebalance }: ReplicationQuotas): readonly ByteQuota[] {
     const { settings, state, localId } = this.partition;
     const isNew = state.addingReplicas.includes(localId) && !state.isr.includes(localId);
@@ -79,7 +79,7 @@ export class FollowedPartition {
     return isNew ? [rebalance] : [];
   }
 
-  /** The epoch of the last record, by which the leader sees whether the logs differ. */
+  /** The leader epoch of the last local record. The leader uses it to detect diverging logs. */
   get lastFetchedEpoch(): number {
     return this.partition.log.epochs.latestEpoch;
   }
@@ -100,8 +100,9 @@ export class FollowedPartition {
   }
 
   /**
-   * Applies the leader's offsets even if the rest of the response is not used. They are still valid, and the session
-   * does not repeat them. Returns whether the leader needs this follower's new offsets.
+   * Applies the leader's high watermark and log start offset from a response whose records are skipped. The fetch
+   * session would not send these offsets again. Returns whether the follower's new log start offset must be reported to
+   * the leader.
    */
   takeProgress(data: FetchedData): boolean {
     const isTrue = this.isActive && this.isReady && this.#isMatched && data.errorCode === ErrorCode.NONE;
@@ -118,12 +119,13 @@ export class FollowedPartition {
   }
 
   /**
-   * If the leader has deleted all records of this log (DeleteRecords) and a received batch spans the end of this log,
-   * returns the batch's start offset. Otherwise returns -1.
+   * Detects a fetched batch that spans the local log end, after the leader has deleted all records of the local log
+   * (DeleteRecords). Returns the batch's base offset, or -1 if that is not the case.
    */
   startOfSplitBatch({ records, logStartOffset }: FetchedData): number {
     const { log } = this.partition;
-    // Records that the leader has deleted need not match the local records.
+    // Treats the local log as empty if the leader has deleted all its records. Those records need not match the
+    // leader's batches.
     const isEmpty = log.logEndOffset <= Math.max(log.logStartOffset, logStartOffset);
     if (records === null || records.length === 0 || !isEmpty) return -1;
     const batch = new BatchView(records);
@@ -132,8 +134,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Starts a new log with the received records. Their first batch begins at `offset`, before the leader's log start
-   * offset. The records must be used now, because fetching them again would fail as out of range.
+   * Replaces the local log with the fetched records, whose first batch begins at `offset`. That offset is below the
+   * leader's log start offset, so fetching from it again would fail as out of range.
    */
   async startWith(offset: number, data: FetchedData): Promise<Taken> {
     const { log } = this.partition;

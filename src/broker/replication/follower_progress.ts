@@ -1,4 +1,4 @@
-/** The leader's knowledge about one follower, from the follower's fetches. */
+/** Tracks the replication progress of one follower, as the leader learns it from that follower's fetches. */
 
 import type { NodeId } from "../../core/ids.ts";
 
@@ -17,7 +17,7 @@ export class FollowerProgress {
   /** The follower's log end offset; -1 until it has fetched from this leader. */
   endOffset = -1;
   logStartOffset = -1;
-  /** The epoch of the broker that fetched last; -1 unknown. */
+  /** The broker epoch in the follower's last fetch; -1 if it is unknown. */
   brokerEpoch = -1;
   /** When the follower was last caught up, in monotonic milliseconds; -Infinity if never. */
   caughtUpMs: number;
@@ -33,8 +33,9 @@ export class FollowerProgress {
   }
 
   /**
-   * Records a fetch. A follower that reaches the leader's log end offset of the previous fetch counts as caught up at
-   * the time of that fetch. Otherwise a follower of a busy partition would never seem caught up (KAFKA-1546).
+   * Records a fetch of the follower. If it has reached the offset where the leader's log ended at its previous fetch,
+   * it counts as caught up as of that fetch. Otherwise a follower of a busy partition would never appear caught up
+   * (KAFKA-1546).
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): void {
     const { fetchOffset } = fetch;
@@ -60,7 +61,7 @@ export class FollowerProgress {
     if (this.endOffset === leaderEndOffset && heardMs > this.caughtUpMs) this.caughtUpMs = heardMs;
   }
 
-  /** The follower has left the ISR: the time when it was last caught up no longer matters. */
+  /** Resets the follower's catch-up times when it leaves the ISR, so that it has to catch up anew. */
   onLeft(): void {
     this.caughtUpMs = -Infinity;
     this.#fetchMs = -Infinity;

@@ -24,7 +24,7 @@ export interface IsrManagerParts
   readonly broker: () => { readonly id: number; readonly epoch: number };
   readonly partitions: () => Iterable<Partition>;
   readonly counters: BrokerCounters;
-  /** `replica.lag.time.max.ms`; followers are checked twice in this time. */
+  /** The value of `replica.lag.time.max.ms`. Followers are checked for lag twice per such interval. */
   readonly maxLagMs: number;
 }
 
@@ -36,13 +36,13 @@ interface Wish {
 }
 
 const RETRY_MS = 500;
-/** How many partitions are named in a line of the log. */
+/** The maximum number of partitions that one log line names. */
 const MAX_NAMED = 3;
 
 export class IsrManager {
   readonly #parts: IsrManagerParts;
   #wishing = new Set<Partition>();
-  /** Changes whose request may have been executed: they are sent again unchanged. */
+  /** ISR changes with an unknown outcome. The controller may have applied them, so they are sent again unchanged. */
   #unsettled: Wish[] = [];
   /** Partitions whose ISR the last response has changed. */
   #changed: string[] = [];
@@ -62,19 +62,19 @@ export class IsrManager {
     });
   }
 
-  /** Sends no more requests; after a restart, open changes are sent again. */
+  /** Stops sending AlterPartition requests. Pending ISR changes are requested again after a restart. */
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();
   }
 
-  /** A leader wants another ISR. */
+  /** Queues a partition whose leader wants to change its ISR, and starts a request if none is in progress. */
   onWish(partition: Partition): void {
     this.#wishing.add(partition);
     if (!this.#isAsking && !this.#stopped) void this.#ask();
   }
 
-  /** Brokers have come, gone or been fenced, so other replicas may be allowed in an ISR. */
+  /** Checks the ISR of every partition. Called periodically, and when brokers start, stop or are fenced. */
   async checkAll(): Promise<void> {
     await runSteps(this.#checkEach(), { loop: this.#parts, what: "in-sync replicas" });
   }
@@ -122,7 +122,10 @@ export class IsrManager {
     return false;
   }
 
-  /** Resolves with null when the controller has responded for each partition, otherwise with the problem. */
+  /**
+   * Sends one AlterPartition request and applies the results. Resolves with null on success, or with the reason if the
+   * whole request failed.
+   */
   async #request(wishes: readonly Wish[]): Promise<string | null> {
     const { id: brokerId, epoch: brokerEpoch } = this.#parts.broker();
     if (brokerEpoch < 0) return "this broker is not registered yet";
@@ -145,7 +148,8 @@ export class IsrManager {
     this.#changed = [];
     for (const wish of wishes) {
       const { partition, proposal } = wish;
-      // Newer metadata has arrived in the meantime, so the request has either succeeded or failed.
+      // Ignores the result if newer metadata has arrived in the meantime, because that metadata already settles the
+      // request. The partition is checked again.
       if (!partition.isCurrent(proposal)) {
         this.#wishing.add(partition);
         continue;
@@ -156,7 +160,10 @@ export class IsrManager {
     this.#report();
   }
 
-  /** Logs one line for all changes: a returning broker joins hundreds of ISRs. */
+  /**
+   * Logs all ISR changes of one response in a single line, because a restarted broker may join hundreds of ISRs at
+   * once.
+   */
   #report(): void {
     const changed = this.#changed;
     if (changed.length === 0) return;
@@ -165,7 +172,7 @@ export class IsrManager {
     this.#parts.logger.info("in-sync replicas changed", { count: changed.length, partitions });
   }
 
-  /** False when the ISR change should be retried. */
+  /** Handles the controller's result for one partition. Returns false if the ISR change must be retried. */
   #settleOne(partition: Partition, answer: Answer): boolean {
     const { topic, index } = partition;
     const { errorCode } = answer;
@@ -178,10 +185,12 @@ export class IsrManager {
       case ErrorCode.INELIGIBLE_REPLICA:
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
       case ErrorCode.INVALID_REQUEST:
-        // Nothing was changed. The next fetch of a follower shows which ISR to request.
+        // The controller rejected the change and left the ISR as it was. The next fetch of a follower shows which ISR
+        // to request.
         this.#parts.logger.info("the ISR change was rejected", fields);
         partition.withdrawIsr();
-        // The controller must learn that a leader has recovered, so this is sent again after a pause.
+        // Retries after a pause if the leader is still marked as recovering, because the controller must learn that it
+        // has recovered.
         if (partition.state.leaderRecoveryState !== 0) {
           this.#wishing.add(partition);
           this.#mustPause = true;
@@ -192,8 +201,8 @@ export class IsrManager {
       case ErrorCode.FENCED_LEADER_EPOCH:
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
-        // The controller has a newer state. Until that state arrives in the metadata, members of both ISRs may count as
-        // in sync.
+        // The controller has a newer partition state. The proposal stays pending until that state arrives in the
+        // metadata, so members of both the old and the proposed ISR count as in sync.
         this.#parts.logger.info("the partition changed during the request", fields);
         return true;
       default:
@@ -213,9 +222,9 @@ export class IsrManager {
       before: state.isr.join(","),
     });
     this.#changed.push(`${partition.topic}-${partition.index}`);
-    // A smaller ISR takes effect only when it arrives in the metadata, because min.insync.replicas may have been raised
-    // before the ISR shrank. With the old minimum, the only in-sync replica would commit records that an eligible
-    // leader (KIP-966) lacks. Kafka's leaders do commit such records.
+    // Applies a smaller ISR only when it arrives in the metadata log, because an increase of min.insync.replicas may
+    // precede it there. With the outdated minimum, the last in-sync replica could commit records that an eligible
+    // leader replica (KIP-966) lacks. Kafka has this flaw.
     if (!state.isr.every((id) => isr.includes(id))) return;
     partition.update({
       ...state,
@@ -223,7 +232,7 @@ export class IsrManager {
       partitionEpoch: answer.partitionEpoch,
       leaderRecoveryState: answer.leaderRecoveryState as LeaderRecoveryState,
     });
-    // Another follower may have caught up meanwhile.
+    // Checks the partition again, because another follower may have caught up in the meantime.
     this.#wishing.add(partition);
   }
 }

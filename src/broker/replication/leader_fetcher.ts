@@ -1,8 +1,8 @@
 /**
- * Fetches the partitions that one other broker leads, over one connection in one incremental fetch session. The next
- * request is sent as soon as the records are appended, because it also confirms them to the leader. When a partition is
- * added while a request waits at the leader, a second request overtakes the first, so that the new partition need not
- * wait for the idle partitions.
+ * Fetches the partitions that one other broker leads, using one connection and one incremental fetch session. The next
+ * request is sent as soon as the records are appended, because it also confirms them to the leader. If a partition is
+ * added while a request waits at the leader, a second request is sent at once, so that the new partition is not
+ * delayed.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -44,7 +44,9 @@ export interface FetcherSettings {
   readonly backoffMs: number;
 }
 
-/** The most requests in progress: one that waits at the leader, and one that overtakes it. */
+/**
+ * The maximum number of Fetch requests in flight: one that waits at the leader, and a second one that ends this wait.
+ */
 export const MAX_IN_FLIGHT = 2;
 /** How long to wait for a log that is still being truncated. */
 const RETRY_MS = 10;
@@ -55,14 +57,14 @@ export class LeaderFetcher {
   readonly #parts: LeaderFetcherParts;
   readonly #requests: FetchRequests;
   readonly #repairs: LogRepairs;
-  /** By topic id and index. */
+  /** The followed partitions, by topic id and partition index. */
   readonly #followed = new Map<Uuid, Map<number, FollowedPartition>>();
   #size = 0;
   #readyCount = 0;
   #connection: ClientConnection | null = null;
   #isConnecting = false;
   #inFlight = 0;
-  /** This broker's epoch at the start of the session. */
+  /** The broker epoch that this broker had when the fetch session started. */
   #sessionOf = -1;
   #failures = 0;
   #backoff: Timer | null = null;
@@ -117,7 +119,10 @@ export class LeaderFetcher {
     this.#pump();
   }
 
-  /** The leader may have a new address, or may be a new process. */
+  /**
+   * Called when the leader's registration has changed. Ends the back-off, and reconnects if the leader has a new
+   * address.
+   */
   onAddressChanged(): void {
     this.#failures = 0;
     const address = this.#parts.address();
@@ -201,7 +206,7 @@ export class LeaderFetcher {
   #connect(): void {
     if (this.#isConnecting) return;
     const address = this.#parts.address();
-    // The next metadata update will contain the new address.
+    // The leader's address is unknown. A later metadata update will provide it and trigger another attempt.
     if (address === null) return;
     this.#isConnecting = true;
     ClientConnection.open(address, this.#parts.connection).then(
@@ -255,7 +260,8 @@ export class LeaderFetcher {
       if (ofTopic === undefined) continue;
       for (const data of partitions) {
         const followed = ofTopic.get(data.partitionIndex);
-        // Responses to requests from before a truncation, or from another epoch, are outdated.
+        // Appends the records only if the response is still current. A response to a request from before a truncation,
+        // or from another leader epoch, is outdated.
         if (followed?.awaits(number) === true) this.#take(followed, data);
         else if (followed?.takeProgress(data) === true) this.#requests.onChanged(followed);
       }
@@ -268,8 +274,8 @@ export class LeaderFetcher {
       case ErrorCode.FETCH_SESSION_ID_NOT_FOUND:
       case ErrorCode.INVALID_FETCH_SESSION_EPOCH:
       case ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR:
-        // If a second request is in progress, it was rejected too. The new session starts once its response has
-        // arrived.
+        // Waits for a second request that is still in flight, which will be rejected too. The new session starts after
+        // its response.
         if (this.#inFlight > 0) return;
         this.#requests.restart(this.#ready());
         return this.#pump();
@@ -329,7 +335,7 @@ export class LeaderFetcher {
     }
     const { log, isCutting } = followed.partition;
     if (!followed.isActive || log.offline !== null) return;
-    // A truncation that began in an earlier epoch must end first.
+    // Retries later if the log is still being truncated, which may have started in an earlier leader epoch.
     if (isCutting) return this.#resume(followed, RETRY_MS);
     if (!this.#parts.hasRoom(followed.partition)) return this.#resume(followed, SPACE_CHECK_MS);
     if (!followed.isReady) this.#readyCount++;

@@ -9,7 +9,10 @@ import type { FollowedPartition } from "./followed_partition.ts";
 const LATEST = -1;
 const EARLIEST = -2;
 
-/** Requests both offsets. Rejects when the leader does not respond or returns an error. */
+/**
+ * Requests the leader's log start offset and log end offset. Rejects if the leader does not respond or returns an
+ * error.
+ */
 export async function leaderOffsets(
   connection: ClientConnection,
   followed: FollowedPartition,

@@ -1,7 +1,7 @@
 /**
- * Fetches the state of the producers that wrote to the leader's log before an offset (FetchSnapshot). A follower whose
- * log begins at that offset needs this state. Otherwise, as leader, it would treat a retried batch as new. Kafka's
- * followers get this state from remote storage.
+ * Fetches from the leader the state of the producers that wrote before an offset (FetchSnapshot). A follower whose log
+ * begins at that offset needs this state to detect duplicate batches if it becomes leader. Kafka's followers get this
+ * state from remote storage.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";
@@ -19,7 +19,7 @@ export async function leaderProducers(
   { partition, leaderEpoch }: FollowedPartition,
   { replicaId, offset }: { readonly replicaId: NodeId; readonly offset: number },
 ): Promise<Uint8Array> {
-  // During a rolling upgrade the leader may be older than this API.
+  // Returns an empty snapshot if the leader does not support FetchSnapshot, as may happen during a rolling upgrade.
   if (connection.versionsOf(fetchSnapshot) === undefined) return new Uint8Array(0);
   const response = await connection.send(fetchSnapshot, {
     replicaId,

@@ -1,8 +1,7 @@
 /**
- * The state of a leader with followers: the progress of each follower, the committed ISR, the requested ISR, and the
- * resulting high watermark. While an ISR change is in progress, it is unknown which ISR applies (KIP-497). So the high
- * watermark waits for the members of both ISRs. A replica that is being added may already be electable, and a replica
- * that is being removed may still be electable.
+ * The state of a leader with followers: each follower's progress, the committed ISR, the requested ISR, and the
+ * resulting high watermark. While an ISR change is pending, the leader does not know which ISR the controller has
+ * (KIP-497). A member of either ISR might be elected, so the high watermark waits for the members of both.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -25,8 +24,8 @@ export interface LeaderContext {
   /** The epoch of a broker in the metadata; -1 when it is not registered. */
   readonly brokerEpochOf: (id: NodeId) => number;
   /**
-   * When a follower last fetched anything from this broker, in monotonic milliseconds; -Infinity if never. A fetch that
-   * omits a partition means that this partition has not changed.
+   * Returns when a follower last sent any fetch to this broker, in monotonic milliseconds, or -Infinity. An incremental
+   * fetch counts for all its partitions, because it omits the unchanged ones.
    */
   readonly heardMs: (id: NodeId) => number;
 }
@@ -65,7 +64,7 @@ export class LeaderState {
     return this.#followers;
   }
 
-  /** The pending request to the controller. */
+  /** The ISR that was requested from the controller and is not yet confirmed; null if there is none. */
   get proposed(): readonly IsrMember[] | null {
     return this.#proposed;
   }
@@ -75,10 +74,11 @@ export class LeaderState {
   }
 
   /**
-   * Applies a state from the controller. Remaining followers keep their progress unless the leader epoch changes. In
-   * that case they may have truncated their logs in an intermediate epoch that this leader missed. A state may arrive
-   * twice, first in the controller's response and then in the metadata. The repeated state does not settle newer ISR
-   * requests.
+   * Applies a partition state from the controller. A new leader epoch resets the progress of all followers, because
+   * they may have truncated their logs in an epoch that this leader missed.
+   *
+   * The same state may arrive twice: in the controller's response and then in the metadata. The second copy does not
+   * clear a newer ISR request.
    */
   update(state: PartitionImage, options: { readonly endOffset: number; readonly nowMs: number }): void {
     if (state.leaderEpoch !== this.#state.leaderEpoch) {
@@ -96,7 +96,7 @@ export class LeaderState {
     this.#takeReplicas(options.nowMs);
   }
 
-  /** The controller has definitely rejected the proposal: the committed ISR stays in effect. */
+  /** Drops the pending ISR proposal after the controller has rejected it. The committed ISR stays in effect. */
   withdraw(): void {
     this.#proposed = null;
     this.#recount();
@@ -108,7 +108,7 @@ export class LeaderState {
     return follower !== undefined && (follower.counts || this.#isJoining(follower, leaderEndOffset, nowMs));
   }
 
-  /** The offset that all replicas that count have reached, at most `localEndOffset`. */
+  /** Returns the offset reached by every follower that is in the ISR or about to join it, at most `localEndOffset`. */
   replicatedOffset(localEndOffset: number, leaderEndOffset: number, nowMs: number): number {
     let offset = localEndOffset;
     for (const follower of this.#followers) {
@@ -121,7 +121,7 @@ export class LeaderState {
     return offset;
   }
 
-  /** The lowest log start offset of all replicas that are alive, given the leader's own (KIP-107). */
+  /** Returns the lowest log start offset among the live replicas (KIP-107). `logStartOffset` is the leader's own. */
   lowWatermark(logStartOffset: number): number {
     let lowest = logStartOffset;
     for (const follower of this.#followers) {
@@ -132,7 +132,7 @@ export class LeaderState {
     return lowest;
   }
 
-  /** The leader is about to append after `endOffset`. */
+  /** Called before the leader appends at `endOffset`, to note which followers were caught up until then. */
   onAppend(endOffset: number): void {
     for (const follower of this.#followers) follower.onAppend(endOffset, this.#context.heardMs(follower.id));
   }
@@ -150,14 +150,14 @@ export class LeaderState {
     return true;
   }
 
-  /** Whether this follower's progress requires another ISR. */
+  /** Returns whether this follower has caught up, so that the ISR should be expanded. */
   mayExpand(id: NodeId, at: LeaderPoint): boolean {
     if (this.#proposed !== null) return false;
     const follower = this.follower(id);
     return follower !== undefined && !follower.counts && this.#mayJoin(follower, at);
   }
 
-  /** Whether the progress of any follower requires another ISR. */
+  /** Returns whether any follower has caught up, so that the ISR should be expanded. */
   mayExpandToAny(at: LeaderPoint): boolean {
     return this.#followers.some(({ id }) => this.mayExpand(id, at));
   }
@@ -169,8 +169,8 @@ export class LeaderState {
   }
 
   /**
-   * Returns the ISR to request, and records it as requested. A request is needed if this ISR differs from the committed
-   * ISR, or if the controller must still learn that this leader's log is complete (KIP-704). Otherwise returns null.
+   * Computes the ISR to request from the controller, and records it as pending. Returns null if the ISR is unchanged,
+   * unless the leader must still report that it has recovered (KIP-704).
    */
   propose(at: LeaderPoint, brokerEpoch: number): readonly IsrMember[] | null {
     if (this.#proposed !== null) return null;
@@ -195,9 +195,9 @@ export class LeaderState {
   }
 
   /**
-   * Whether a follower may join the ISR. Having all committed records is not enough, because commits stop while the ISR
-   * is below min.insync.replicas (KIP-966). A slow replica would then join and leave again as fast as the controller
-   * responds.
+   * Returns whether a follower may join the ISR: it needs all committed records and must be caught up. The first
+   * condition alone is too weak, because commits stop while the ISR is below min.insync.replicas (KIP-966). A slow
+   * follower would then join and leave in a loop.
    */
   #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
     return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&

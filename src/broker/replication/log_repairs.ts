@@ -1,6 +1,7 @@
 /**
- * Repairs a follower's log that does not match its leader's log: truncates the log where they diverge, starts again at
- * the leader's log start, or waits. A partition under repair is not fetched; the others continue.
+ * Repairs a follower's log that does not match the leader's. It truncates the log where the two diverge, restarts it at
+ * the leader's log start offset, or backs off. A partition is not fetched during its repair; the other partitions
+ * continue.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";
@@ -64,7 +65,7 @@ export class LogRepairs {
     return false;
   }
 
-  /** The leader refuses a partition. */
+  /** Handles the error code that the leader returned for one partition of a Fetch. */
   onError(followed: FollowedPartition, errorCode: number): void {
     const { logger, leaderId, backoffMs, resume, hold } = this.#parts;
     const fields = { partition: followed.name, leader: leaderId, reason: errorInfo(errorCode).name };
@@ -100,7 +101,8 @@ export class LogRepairs {
       if (!isCut) return resume(followed, backoffMs);
       const to = log.logEndOffset;
       const fields = { partition: followed.name, leader: leaderId, from, to };
-      // This happens only after an unclean election: acknowledged records are lost.
+      // Truncation below the high watermark loses acknowledged records. It happens only after an unclean leader
+      // election.
       if (to < highWatermark) {
         logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });
       } else if (to < from) logger.info("truncated a log to match the leader", fields);
@@ -111,7 +113,10 @@ export class LogRepairs {
     });
   }
 
-  /** The records cannot be appended: they begin inside a batch, are damaged, or the disk is full. */
+  /**
+   * Handles fetched records that cannot be appended: their first batch overlaps the local log, they are corrupt, or the
+   * disk is full.
+   */
   onUnfit(followed: FollowedPartition, data: FetchedData): void {
     const { logger, leaderId, backoffMs, hold, resume } = this.#parts;
     const start = followed.startOfSplitBatch(data);
@@ -120,7 +125,8 @@ export class LogRepairs {
       if (followed.failures++ === 0) {
         logger.error("cannot append the records fetched from the leader", fields);
       }
-      // The logs agree up to here, but the leader's batches do not continue this log.
+      // Truncates the log if the leader's batches repeatedly fail to continue it, although the leader reports no
+      // divergence.
       if (followed.isMisplaced && followed.failures >= MAX_MISPLACED_FETCHES) {
         return this.#realign(followed, data);
       }
@@ -154,7 +160,10 @@ export class LogRepairs {
     }).then(() => resume(followed, backoffMs));
   }
 
-  /** With `flush.messages=1` only flushed records of a follower count. */
+  /**
+   * Pauses fetching of a partition until its log is flushed. With `flush.messages=1`, a follower may confirm only
+   * flushed records.
+   */
   flush(followed: FollowedPartition): void {
     this.#parts.hold(followed);
     const { partition } = followed;
@@ -163,7 +172,10 @@ export class LogRepairs {
     });
   }
 
-  /** Handles a log end that is outside the leader's log: requests the leader's start and end offsets. */
+  /**
+   * Handles OFFSET_OUT_OF_RANGE: requests the leader's start and end offsets, and truncates or restarts the local log
+   * to fit them.
+   */
   async #comeIntoRange(followed: FollowedPartition): Promise<void> {
     const { logger, localId, backoffMs, hold, resume } = this.#parts;
     hold(followed);
@@ -182,9 +194,10 @@ export class LogRepairs {
   }
 
   /**
-   * Truncates a log at an offset. If the leader has deleted all records that would remain, starts an empty log instead.
-   * Such records could no longer be verified. They would also be readable again after a crash, because log start
-   * offsets are saved with a delay. Returns false if the request to the leader must be repeated.
+   * Truncates the log at `offset`. Returns false if a request to the leader failed, so the caller must retry.
+   *
+   * If the leader has deleted all records that would remain, the log is emptied instead. Those records could not be
+   * verified any more. They could also reappear after a crash, because log start offsets are saved with a delay.
    */
   async #cutAt(followed: FollowedPartition, offset: number, leaderLogStartOffset: number): Promise<boolean> {
     const { partition } = followed;
@@ -199,7 +212,10 @@ export class LogRepairs {
     return true;
   }
 
-  /** The leader's response; null when the leader does not respond or has been replaced. */
+  /**
+   * Sends a request to the leader through `question`. Returns null if the request fails, or if the leader has changed
+   * in the meantime.
+   */
   async #ask<T>(
     followed: FollowedPartition,
     question: (leader: ClientConnection) => Promise<T>,

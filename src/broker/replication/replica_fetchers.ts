@@ -18,7 +18,7 @@ export class ReplicaFetchers {
   readonly #create: (leaderId: NodeId) => LeaderFetcher;
   /** The fetchers of each leader. Each slot in the array serves a subset of that leader's partitions. */
   readonly #fetchers = new Map<NodeId, (LeaderFetcher | undefined)[]>();
-  /** Which leader each followed partition is fetched from, and in which share. */
+  /** For each followed partition: its leader, and the index of the fetcher (`share`) that fetches it. */
   readonly #places = new Map<Partition, Place>();
   #perLeader: number;
   #closed = false;
@@ -29,7 +29,7 @@ export class ReplicaFetchers {
     this.#create = create;
   }
 
-  /** Applies the current role of a partition. */
+  /** Starts, moves or stops the fetching of a partition, according to its current leader. */
   onRole(partition: Partition): void {
     if (this.#closed) return;
     const { leader } = partition.state;
@@ -46,19 +46,22 @@ export class ReplicaFetchers {
     fetcher.follow(partition);
   }
 
-  /** Distributes the partitions among this number of fetchers for each leader. */
+  /** Changes the number of fetchers per leader, and redistributes the partitions among them. */
   resize(perLeader: number): void {
     if (perLeader === this.#perLeader) return;
     this.#perLeader = perLeader;
     for (const partition of [...this.#places.keys()]) this.onRole(partition);
   }
 
-  /** The partitions of a topic go to different fetchers, as long as there are enough fetchers. */
+  /**
+   * Returns the index of the fetcher for a partition. The partitions of a topic are spread over the fetchers in
+   * round-robin order.
+   */
   #shareOf({ topicId, index }: Partition): number {
     return this.#perLeader === 1 ? 0 : (topicId.charCodeAt(0) + index) % this.#perLeader;
   }
 
-  /** The partition is no longer on this broker, or is no longer followed. */
+  /** Stops fetching a partition that has left this broker or no longer has a leader to follow. */
   onGone(partition: Partition): void {
     const place = this.#places.get(partition);
     if (place === undefined) return;
@@ -81,7 +84,7 @@ export class ReplicaFetchers {
     if (place !== undefined) this.#fetchers.get(place.leader)?.[place.share]?.tell(partition);
   }
 
-  /** The registration of a broker has changed. */
+  /** Notifies the fetchers for broker `id` that its registration, and perhaps its address, has changed. */
   onBrokerChanged(id: NodeId): void {
     for (const fetcher of this.#fetchers.get(id) ?? []) fetcher?.onAddressChanged();
   }

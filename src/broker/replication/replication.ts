@@ -52,7 +52,7 @@ export class Replication {
     this.isr.start();
   }
 
-  /** The registrations of these brokers have changed. */
+  /** Called when the registrations of these brokers have changed. Notifies their fetchers and rechecks all ISRs. */
   onBrokers(ids: ReadonlySet<NodeId>): void {
     if (ids.size === 0) return;
     for (const id of ids) this.fetchers.onBrokerChanged(id);
@@ -91,7 +91,7 @@ export class Replication {
   }
 }
 
-/** How followers fetch. */
+/** Reads the settings of the replica fetchers from the broker's configs. */
 export function fetcherSettings(
   config: BrokerConfig,
 ): FetcherSettings & {

@@ -3,7 +3,7 @@
 import type { TopicConfig } from "../../config/table.ts";
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
 
-/** Both sides of a broker's replication. */
+/** The replication quotas of a broker, as a leader and as a follower. */
 export interface ReplicationQuotas {
   /** `leader.replication.throttled.rate`. */
   readonly leader: ByteQuota;
@@ -13,15 +13,15 @@ export interface ReplicationQuotas {
   readonly rebalance: ByteQuota;
 }
 
-/** On which sides a replica is throttled. */
+/** Whether replication of a partition is throttled on this broker as its leader, and as a follower. */
 export interface ThrottledSides {
   readonly leader: boolean;
   readonly follower: boolean;
 }
 
 /**
- * Caches a set for each list in a topic's config. The list may have an entry for every replica of the topic, and it is
- * checked for each replica.
+ * Caches each list of throttled replicas from a topic's config as a set. Such a list may name every replica of the
+ * topic, and it is searched once per replica.
  */
 const throttledReplicas = new WeakMap<readonly string[], ReadonlySet<string>>();
 

@@ -1,7 +1,7 @@
 /**
- * Writes the dead letters of one share partition (KIP-1191): a record in the group's dead-letter topic for each record
- * that was rejected or delivered too often. A new leader resumes the unfinished work of the old leader, so a record may
- * have two dead letters.
+ * Writes the dead letters of one share partition (KIP-1191). Each record that was rejected or delivered too often gets
+ * one entry in the group's dead-letter topic. A new leader resumes the old leader's unfinished writes, so a record may
+ * get two entries.
  */
 
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
@@ -21,8 +21,8 @@ import type { LedShare } from "./led_share.ts";
 import { readBatches } from "./share_reads.ts";
 
 /**
- * As in Kafka, a record is archived without its dead letter after this many attempts, unless whole dead letters are
- * configured.
+ * The maximum number of attempts to write a dead letter. After that, the record is archived without one, as in Kafka.
+ * With `errors.deadletterqueue.whole.record.enable`, there is no limit.
  */
 const MAX_ATTEMPTS = 5;
 const RETRY = { firstMs: 1_000, maxMs: 30_000 };
@@ -30,7 +30,7 @@ const RETRY = { firstMs: 1_000, maxMs: 30_000 };
 const MAX_LETTERS = 1_000;
 const MAX_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 16 * 1024;
-/** The number of attempts, and their interval, to read records that come from remote storage. */
+/** How often, and at which interval, a read is retried while its records are loaded from remote storage. */
 const REMOTE = { attempts: 100, waitMs: 100 };
 
 interface Letter {
@@ -93,7 +93,10 @@ export class DeadLetterWriter {
     this.#share.flush();
   }
 
-  /** A batch that is permanently rejected does not block the others. */
+  /**
+   * Writes the next dead letters to the dead-letter topic. If one batch is rejected permanently, the other batches are
+   * still written.
+   */
   async #writeSome(pending: readonly DeadLetters[]): Promise<void> {
     const { shares, platform } = this.#broker;
     const topic = await this.#topic();
@@ -144,7 +147,7 @@ export class DeadLetterWriter {
       this.#broker.config.get("message.max.bytes");
   }
 
-  /** The first letters of these ranges. */
+  /** Builds the dead letters for the first offsets in `pending`, up to the limits on their number and size. */
   *#letters(pending: readonly DeadLetters[]): Steps<Letter[]> {
     const letters: Letter[] = [];
     let read = { records: new Map<number, KafkaRecord>(), endOffset: 0 };
@@ -183,7 +186,7 @@ export class DeadLetterWriter {
     }
   }
 
-  /** The messages are Kafka's. */
+  /** Builds the dead letter for one record. The texts of the message header are the same as Kafka's. */
   #letter(
     { count, isRejected, reason }: DeadLetters,
     offset: number,

@@ -1,6 +1,6 @@
 /**
- * Runs a share partition on the leader of its partition: loads its state, stores its changes, keeps its timer, and wakes
- * the fetches that wait for it. It lives for one leader epoch.
+ * Runs a share partition on the partition's leader, for one leader epoch. It loads the state, stores changes, runs the
+ * timer for deadlines, and wakes waiting fetches.
  */
 
 import type { Moment } from "../../coordinator/shard.ts";
@@ -38,16 +38,19 @@ export interface LedShareParts {
 export const NO_ERROR: RequestError = { errorCode: ErrorCode.NONE, errorMessage: null };
 const NOT_LEADER: RequestError = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, errorMessage: null };
 
-/** Deadlines that are closer together are handled in one tick. */
+/** The minimum delay of the timer, so that deadlines that are close together are handled in one tick. */
 const MIN_TICK_MS = 5;
-/** How long a share partition without sessions stays in memory, in addition to its longest back-off. */
+/**
+ * How long a share partition stays in memory after its last session ends. The group's longest retry back-off is added
+ * to this time.
+ */
 const IDLE_MS = 300_000;
 
 export class LedShare implements FetchWaiter {
   readonly isWaiting = false;
   readonly key: ShareKey;
   readonly partition: Partition;
-  /** In order of arrival. */
+  /** The fetches that wait for records of this share partition, in order of arrival. */
   readonly waiters = new Set<ShareWaiter>();
   /** The average record size in the last read, which determines the size of the next read; 0 before the first read. */
   bytesPerRecord = 0;
@@ -55,8 +58,8 @@ export class LedShare implements FetchWaiter {
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
   /**
-   * A share partition without sessions is idle. Its offsets are loaded again after an idle phase, because the offsets
-   * of an empty group can be altered.
+   * The share partition is "idle" while its group has no session here. The next fetch reloads the state, because the
+   * offsets of an empty group may have been altered.
    */
   #phase: "idle" | "loading" | "serving" = "idle";
   #state: SharePartition | null = null;
@@ -68,7 +71,7 @@ export class LedShare implements FetchWaiter {
   /** Resolves when the write in flight has ended; null without one. */
   #writing: Promise<void> | null = null;
   #isReading = false;
-  /** The acknowledgements that wait for the next write. */
+  /** The callbacks of the acknowledgements that the next state write will store. */
   #unsent: ((error: RequestError) => void)[] = [];
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
@@ -96,14 +99,17 @@ export class LedShare implements FetchWaiter {
     return this.#error;
   }
 
-  /** Null until it is loaded, and after it has ended. */
+  /** The delivery state of the records. Null before it is loaded, and after the share partition is closed. */
   get state(): SharePartition | null {
     if (this.error !== null || this.#state === null) return null;
     this.#state.settings = this.config;
     return this.#state;
   }
 
-  /** The state for a fetch, without the records that retention has deleted. */
+  /**
+   * The delivery state for a fetch, or null if it is not ready. Reading it also drops the records that retention has
+   * deleted.
+   */
   get stateToFetch(): SharePartition | null {
     const state = this.#phase === "serving" ? this.state : null;
     const deleted = state?.onLogStart(this.partition.toldStartOffset) ?? 0;
@@ -119,7 +125,7 @@ export class LedShare implements FetchWaiter {
     return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
   }
 
-  /** To be called for each fetch. */
+  /** Marks the share partition as in use, and loads its state if it was idle. Call it for each fetch. */
   use(): void {
     if (this.#phase !== "idle") return;
     this.#idleTimer?.cancel();
@@ -127,7 +133,10 @@ export class LedShare implements FetchWaiter {
     void this.#load();
   }
 
-  /** The group has no session on this broker any more. Writes and dead letters go on. */
+  /**
+   * Called when the group's last session on this broker has ended. Pending state writes and dead letters still
+   * complete.
+   */
   onIdle(): void {
     if (this.#phase === "loading") return this.close(NOT_LEADER);
     if (this.#phase === "idle") return;
@@ -137,7 +146,7 @@ export class LedShare implements FetchWaiter {
     this.#idleTimer = this.#parts.broker.platform.timers.after(idleMs, () => this.close(NOT_LEADER));
   }
 
-  /** Resolves when the acknowledgements are stored or refused. */
+  /** Applies a member's acknowledgements. The result is available once they are stored or rejected. */
   acknowledge(
     member: string,
     batches: readonly AcknowledgementBatch[],
@@ -156,7 +165,10 @@ export class LedShare implements FetchWaiter {
     this.flush();
   }
 
-  /** Performs the effects of a state change. */
+  /**
+   * Call this after a state change. It expires locks, starts a pending state write, resets the timer and wakes waiting
+   * fetches.
+   */
   flush(): void {
     const { state } = this;
     if (state === null) return;
@@ -191,7 +203,10 @@ export class LedShare implements FetchWaiter {
 
   onMoved(): void {}
 
-  /** The partition has another leader or start offset, or records have come from remote storage. */
+  /**
+   * Wakes the waiting fetches, because the partition's leader or start offset has changed, or records have arrived from
+   * remote storage.
+   */
   finish(): void {
     if (this.error === null) this.#wakeWaiters();
   }
@@ -231,8 +246,8 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Finds the first offset of a new group, and stores it at once. Kafka stores it only with the first acknowledgement,
-   * so a new leader in Kafka may choose a later offset and skip records.
+   * Determines the start offset of a new group from `share.auto.offset.reset`, and stores it at once. Kafka stores it
+   * only with the first acknowledgement, so there a new leader may choose a later offset and skip records.
    */
   async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
     const { metadata, shares: { leaders, states } } = this.#parts.broker;
@@ -244,7 +259,8 @@ export class LedShare implements FetchWaiter {
       : reset === "earliest"
       ? EARLIEST
       : Math.max(0, this.now().wallMs - isoDurationMs(reset));
-    // Request the end offset first: a record that arrives between the two requests must not be skipped.
+    // Requests the end offset before the timestamp lookup. The end offset is the fallback, and a record that arrives
+    // between the two requests must not be skipped.
     const latest = await leaders.offsetAt(topic, this.key.partition, LATEST);
     const found = timestamp === LATEST
       ? latest
@@ -284,7 +300,7 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Keeps one timer for the next deadline. A timer that fires earlier is not replaced, because an extra tick is
+   * Sets the single timer to `deadlineMs`. An existing timer that fires earlier is kept, because an extra tick is
    * harmless.
    */
   #arm(deadlineMs: number, now: Moment): void {
@@ -298,7 +314,7 @@ export class LedShare implements FetchWaiter {
     });
   }
 
-  /** Whether a fetch may find something to acquire, or an error. */
+  /** Whether a waiting fetch should try again, because there may be records to acquire or an error to report. */
   get #hasNews(): boolean {
     if (this.error !== null) return true;
     return (this.stateToFetch?.nextOffset ?? Infinity) <
@@ -311,8 +327,8 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Serves waiters one at a time while there is something to return, so that one record does not wake a hundred
-   * fetches.
+   * Lets the waiting fetches try one at a time, and stops when no records are left. So one new record does not wake a
+   * hundred fetches.
    */
   async #serveWaiters(): Promise<void> {
     this.#wake = "again";
@@ -328,7 +344,7 @@ export class LedShare implements FetchWaiter {
   }
 }
 
-/** The error for a client whose request needed the share coordinator. */
+/** Maps an error of the share coordinator to the error that the client receives. */
 function clientError({ errorCode, errorMessage }: StateResponse): RequestError {
   if (isUnavailable(errorCode)) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, errorMessage };
   if (errorCode === ErrorCode.FENCED_LEADER_EPOCH || errorCode === ErrorCode.FENCED_STATE_EPOCH) {

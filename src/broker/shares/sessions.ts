@@ -33,7 +33,7 @@ export function partitionKey(topicId: Uuid, index: number): string {
 export interface ShareSession {
   readonly group: SessionGroup;
   readonly memberId: string;
-  /** By {@link partitionKey}. */
+  /** The partitions of the share session, keyed by {@link partitionKey}. */
   readonly partitions: Map<string, SessionPartition>;
   nextEpoch: number;
   /** The fetch that is not answered yet. */
@@ -45,7 +45,7 @@ export interface ShareSession {
 /** The sessions and share partitions of one group on this broker. */
 class SessionGroup {
   readonly groupId: string;
-  /** By member id. */
+  /** The group's share sessions, keyed by member id. */
   readonly sessions = new Map<string, ShareSession>();
   readonly shares = new Map<Partition, LedShare>();
   readonly #broker: BrokerContext;
@@ -67,7 +67,10 @@ class SessionGroup {
     return this.#cached.config;
   }
 
-  /** The share partition for a partition that is led here; it begins to load if necessary. */
+  /**
+   * Returns the group's share partition for a partition that this broker leads. Creates it and starts loading its state
+   * if needed.
+   */
   use(partition: Partition): LedShare {
     let share = this.shares.get(partition);
     if (share === undefined || share.error !== null) {
@@ -99,7 +102,10 @@ export class ShareSessions {
     return this.#size;
   }
 
-  /** Opens a session, or returns an error code. A session that replaces another keeps the member's locks. */
+  /**
+   * Opens a share session, or returns an error code. If the member already has a session, it is replaced and the member
+   * keeps its record locks.
+   */
   open(groupId: string, memberId: string, connection: ConnectionInfo): ShareSession | number {
     let group = this.groups.get(groupId);
     const before = group?.sessions.get(memberId);
@@ -123,7 +129,10 @@ export class ShareSessions {
     return this.isOpen(session) ? session : ErrorCode.SHARE_SESSION_NOT_FOUND;
   }
 
-  /** The session of a request with this epoch, or an error code. */
+  /**
+   * Returns the member's share session and advances its epoch. Returns an error code if there is no session or `epoch`
+   * is wrong.
+   */
   advance(groupId: string, memberId: string, epoch: number): ShareSession | number {
     if (epoch === OPEN_EPOCH) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
     const session = this.groups.get(groupId)?.sessions.get(memberId);

@@ -1,6 +1,7 @@
 /**
- * The fetch of one ShareFetch request: acquires records of the session's partitions, and waits while there are none. It
- * reads only about as much as it may acquire, and returns only the batches with acquired records.
+ * Executes the fetch part of a ShareFetch request: acquires records from the session's partitions, and waits if there
+ * are none. It reads roughly only as many records as it may acquire, and returns only batches that contain acquired
+ * records.
  */
 
 import type { BytesSource } from "../../core/bytes/byte_writer.ts";
@@ -50,7 +51,10 @@ const FIRST_READ_BYTES = 64 * 1024;
 const MAX_READ_BYTES = 1024 * 1024;
 
 export class ShareFetch implements ShareWaiter {
-  /** A partition has no result if it is still loading, or has reached its limit of locks. */
+  /**
+   * Resolves with the result for each partition. A partition is left out if it is still loading or has reached its
+   * limit of record locks.
+   */
   readonly result: Promise<ReadonlyMap<LedShare, Fetched>>;
   readonly #broker: BrokerContext;
   readonly #shares: readonly LedShare[];
@@ -148,7 +152,8 @@ export class ShareFetch implements ShareWaiter {
         readCommitted,
       });
       for (const { view } of batches) missing -= view.sizeBytes;
-      // The read has stopped at its limit, at the end of a segment, or at an error.
+      // Also counts as enough if the read stopped before the readable end: at its size limit, at the end of a segment,
+      // or at an error.
       if (missing <= 0 || (batches.at(-1)?.lastOffset ?? offset - 1) + 1 < end) return true;
     }
     return false;
@@ -193,7 +198,10 @@ export class ShareFetch implements ShareWaiter {
     return hasSpace;
   }
 
-  /** Returns whether the response has space for more. As in a Fetch, its first batch may exceed the limit. */
+  /**
+   * Acquires records from `batches` and adds those batches to the response. Returns whether the response has room for
+   * more. As in a Fetch, the first batch may exceed the size limit.
+   */
   #offer(
     share: LedShare,
     { acquisition, batches, fetched }: {

@@ -25,7 +25,7 @@ export interface ShareRead {
 
 interface ReadLimits {
   readonly offset: number;
-  /** The first batch is returned even if it is larger. */
+  /** The size limit of the read. The first batch is returned even if it exceeds the limit. */
   readonly maxBytes: number;
   readonly readCommitted: boolean;
 }
@@ -97,7 +97,7 @@ function recordsIn(batch: BatchView): OfferedRecord[] {
 }
 
 const DELIVER_AT = encodeUtf8(DELIVER_AT_HEADER);
-/** A number with more digits is not a plausible time. */
+/** The maximum number of digits in a delivery time header. A longer number is not a plausible time. */
 const MAX_DIGITS = 15;
 const DIGIT_ZERO = 0x30;
 

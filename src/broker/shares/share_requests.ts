@@ -1,4 +1,4 @@
-/** The steps that the handlers of share groups have in common. The errors have Kafka's messages. */
+/** Checks and helpers that the share group handlers have in common. The error messages are the same as Kafka's. */
 
 import type { Uuid } from "../../core/ids.ts";
 import {
@@ -25,7 +25,10 @@ export function failure(errorCode: number, errorMessage: string | null = null): 
   return { errorCode, errorMessage };
 }
 
-/** The error of a member's request as a whole, or null. */
+/**
+ * Validates the group id, member id and permission of a share group member's request. Returns the error for the whole
+ * request, or null.
+ */
 export function checkMember(
   { shares, access }: BrokerContext,
   { groupId, memberId }: Pick<ShareAcknowledgeRequest, "groupId" | "memberId">,
@@ -43,7 +46,9 @@ export const UNKNOWN_PARTITION: RequestError = failure(
   "This server does not host this topic-partition.",
 );
 
-/** The error of a request that changes the offsets of a group, or null. */
+/**
+ * Checks whether the client may change the offsets of a share group. Returns the error for the whole request, or null.
+ */
 export function checkOffsetsChange(
   { shares, access }: BrokerContext,
   { groupId, right }: { readonly groupId: string; readonly right: Right },
@@ -69,7 +74,7 @@ export interface Place {
   readonly index: number;
 }
 
-/** NONE if the partition exists and the client may read it. */
+/** Returns NONE if the partition exists and the client may read it, otherwise the error code. */
 export function checkPlace(
   { metadata, access }: BrokerContext,
   { topicId, index }: Place,
@@ -92,8 +97,8 @@ export interface AcknowledgeResult extends Place {
 }
 
 /**
- * Applies the acknowledgements of a request at once; resolves when they are stored. There is a result for each named
- * partition, unless the request has no acknowledgement at all.
+ * Applies the acknowledgements of a request, and resolves when they are stored. Returns a result for each listed
+ * partition. If the request has no acknowledgements at all, only errors are returned.
  */
 export async function acknowledge(
   broker: BrokerContext,

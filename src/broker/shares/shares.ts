@@ -1,4 +1,7 @@
-/** The parts of a broker that serve share groups (KIP-932). Without such groups they hold nothing and start no timer. */
+/**
+ * The components of a broker that serve share groups (KIP-932). While no share group exists, they hold no state and run
+ * no timers.
+ */
 
 import type { StateChange, StateChangeResponse, StateWork } from "../../coordinator/group/share/types.ts";
 import { stateChangeError } from "../../coordinator/group/share/state_changes.ts";
@@ -14,10 +17,13 @@ import { shareVersion } from "./share_config.ts";
 import { StateClient } from "./state_client.ts";
 import { StateCoordinator } from "./state_coordinator.ts";
 
-/** The counters of all share partitions of a broker; each counts records, except the last. */
+/**
+ * The counters for all share partitions of a broker. `deadLetterFailures` counts failed attempts; all others count
+ * records.
+ */
 class ShareCounters {
   acquired = 0;
-  /** By the type of the acknowledgement. */
+  /** The number of acknowledged records, indexed by acknowledgement type. */
   readonly acknowledged = [0, 0, 0, 0, 0];
   expiredLocks = 0;
   /** The number of records that retention deleted before they were finished. */
@@ -35,7 +41,10 @@ export class Shares {
   readonly #broker: BrokerContext;
   readonly #warnings = new Repeats();
 
-  /** A request for records may wait for replicas, and must not block state requests. */
+  /**
+   * State requests and record requests use separate connections (`peers`), because a Produce may wait for replication
+   * and would block state requests.
+   */
   constructor(broker: BrokerContext, peers: { readonly states: Peers; readonly records: Peers }) {
     const { config, logger, metadata, replicas, autoTopics, platform: { clock, timers } } = broker;
     this.#broker = broker;
@@ -57,7 +66,7 @@ export class Shares {
     return shareVersion(this.#broker.metadata.image) > 0;
   }
 
-  /** Called when an image has been published. */
+  /** Closes all share sessions if a metadata change has disabled share groups. */
   onMetadata(change: MetadataChange): void {
     if (change.features && !this.isEnabled) this.sessions.closeAll(ErrorCode.UNSUPPORTED_VERSION);
   }
@@ -78,8 +87,8 @@ export class Shares {
   }
 
   /**
-   * Initializes or deletes states in the share coordinator, and reports that to the group. Returns the response for each
-   * partition.
+   * Initializes or deletes the state of share partitions in the share coordinator, then reports the outcome to the
+   * group coordinator. Returns the response for each partition.
    */
   async changeStates(
     groupId: string,

@@ -1,6 +1,6 @@
 /**
- * Sends requests about the state of share partitions to their share coordinators, and retries while the coordinators
- * move or load. All requests of one event loop turn for the same broker, API and group are batched.
+ * Sends requests about the state of share partitions to their share coordinators, and retries while a coordinator moves
+ * or loads. Requests for the same broker, API and group within one event loop iteration are batched.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -33,13 +33,16 @@ export const stateApis = {
   summary: readShareGroupStateSummary,
 } as const;
 
-/** The deadline for starting an attempt; clients time out their requests after 30 s. */
+/** How long a request to the share coordinator is retried. It stays below the 30 s after which clients time out. */
 const PATIENCE_MS = 15_000;
 const RETRY = { firstMs: 10, maxMs: 500 };
 /** The extra time that a response may take beyond the coordinator's own timeout. */
 const NETWORK_MS = 1_000;
 
-/** Whether a retry may get a different response from the coordinator. */
+/**
+ * Returns whether an error code means that the share coordinator is temporarily unavailable, so that a retry may
+ * succeed.
+ */
 export function isUnavailable(errorCode: number): boolean {
   return errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE ||
     errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
@@ -55,7 +58,7 @@ export class StateClient {
   readonly #broker: BrokerContext;
   readonly #local: StateCoordinator;
   readonly #peers: Peers;
-  /** The calls that are sent at the end of this turn, by broker, API and group. */
+  /** The calls to send at the end of this event loop iteration, grouped by broker, API and group. */
   readonly #outgoing = new Map<string, Call[]>();
   #isClosed = false;
 
@@ -65,13 +68,17 @@ export class StateClient {
     this.#peers = peers;
   }
 
-  /** Never rejects. There are no more attempts once `isWanted` returns false. */
+  /**
+   * Sends an operation to the share coordinator, and retries on temporary errors while `isWanted` returns true. Never
+   * rejects; errors are in the response.
+   */
   async ask(key: ShareKey, operation: StateOperation, isWanted = () => true): Promise<StateResponse> {
     const { platform: { clock, timers, random }, metadata } = this.#broker;
     const endMs = clock.monotonicMs() + PATIENCE_MS;
     for (let attempt = 1;; attempt++) {
       const response = await this.#askOnce(key, operation);
-      // The coordinator may not know a new topic yet.
+      // UNKNOWN_TOPIC_OR_PARTITION is retried if this broker knows the partition, because the coordinator's metadata
+      // may lag behind.
       const isBehind = response.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION &&
         metadata.topicById(key.topicId)?.partitions[key.partition] !== undefined;
       if (!(isBehind || isUnavailable(response.errorCode)) || clock.monotonicMs() > endMs) return response;
@@ -103,7 +110,10 @@ export class StateClient {
     return await within(timers, timeoutMs, promise) ?? stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   }
 
-  /** Each call has an entry of its own in the request and in the response. */
+  /**
+   * Sends the batched calls for one route in a single request. Each call gets its own topic entry, so results can be
+   * matched by position.
+   */
   async #send(leader: NodeId, route: string): Promise<void> {
     const calls = this.#outgoing.get(route)!;
     this.#outgoing.delete(route);
@@ -113,7 +123,7 @@ export class StateClient {
       partitions: [{ partition, leaderEpoch: 0, ...operation }],
     }));
     try {
-      // Each operation has the fields of its API.
+      // The cast is safe, because each operation has exactly the fields that its API needs.
       const { results } = await this.#peers.send(leader, stateApis[type], { groupId, topics } as never);
       const missing = stateError(ErrorCode.UNKNOWN_SERVER_ERROR);
       for (const [index, { resolve }] of calls.entries()) {

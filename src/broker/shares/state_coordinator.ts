@@ -33,7 +33,7 @@ import type { KeyValue } from "../coordination/shard_writer.ts";
 import { decodeValue, encodeRecord } from "../groups/group_records.ts";
 import type { Partition } from "../replica/partition.ts";
 
-/** Kafka's numbers of the record types. Both have keys of the same form. */
+/** Kafka's type numbers for the two kinds of share state record. Both kinds use the same key format. */
 const SNAPSHOT = 0;
 const UPDATE = 1;
 
@@ -61,8 +61,8 @@ export class StateCoordinator {
     if (shard === undefined) return stateError(ErrorCode.NOT_COORDINATOR);
     const response = await shard.request({ ...operation, key });
     if (operation.type !== "initialize" || response.errorCode !== ErrorCode.NONE) return response;
-    // Flushes the state first, because the group will next record that this state exists. If a power failure lost only
-    // the state, nothing would recreate it.
+    // Flushes a newly initialized state before responding, because the group coordinator will then record that it
+    // exists. If a power failure lost only the state, nothing would recreate it.
     const { partition } = shard;
     return await partition.flushed(partition.log.logEndOffset)
       ? response
@@ -94,7 +94,10 @@ class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, Sta
     return effects;
   }
 
-  /** The snapshots that replace the deleted records must be on the disk first. */
+  /**
+   * Deletes the state records below `neededFrom`. The log is flushed first, so that the snapshots that replace those
+   * records are on disk.
+   */
   async #prune(neededFrom: number): Promise<void> {
     const { partition } = this;
     const offset = Math.min(neededFrom, partition.highWatermark);
@@ -133,7 +136,7 @@ class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, Sta
   }
 }
 
-/** Null for a record type newer than Kafka 4.4. */
+/** Decodes a record of `__share_group_state`. Returns null for a record type newer than Kafka 4.4. */
 function decodeStateRecord(keyBytes: Uint8Array, bytes: Uint8Array | null): StateRecord | null {
   const reader = new ByteReader(keyBytes);
   const prefix = reader.readInt16();

@@ -1,6 +1,6 @@
 /**
- * A broker's access to the remote store. The store carries the cluster's mark, and the broker uses it only while the
- * cluster's history is allowed to write.
+ * Controls a broker's access to remote storage. The store holds a marker that names the cluster. The broker uses the
+ * store only while its cluster, identified by its history of controller terms, is the allowed writer.
  */
 
 import { isAlive } from "../../metadata/image.ts";
@@ -27,7 +27,7 @@ export interface ClusterStoreParts extends TieringServices {
 const MIN_RENEWAL_MS = 1_000;
 /** How often to check whether the broker has joined its cluster. */
 const START_MS = 50;
-/** A broker that stops waits this long for the store. */
+/** How long a stopping broker waits for its lease on remote storage to be released. */
 const RELEASE_TIMEOUT_MS = 1_000;
 
 export class ClusterStore {
@@ -62,15 +62,18 @@ export class ClusterStore {
     this.#timer = this.#checkAfter(START_MS);
   }
 
-  /** The term of a controller is in the metadata before the record that unfences a broker. */
+  /**
+   * Whether this broker has a valid controller session and its metadata shows it as unfenced. That metadata then also
+   * has the controller's term, which is written before the unfencing record.
+   */
   get isInTouch(): boolean {
     const { isInTouch, metadata, nodeId } = this.#parts;
     return isInTouch() && isAlive(metadata.image, nodeId);
   }
 
   /**
-   * The terms to report in heartbeats: those that this node knows but the metadata lacks. Null until the node has found
-   * the cluster's mark.
+   * The controller terms to report in heartbeats: those that this node has saved locally but the metadata lacks. Null
+   * until the node has found the cluster's marker in remote storage.
    */
   get reportedTerms(): string[] | null {
     const { note } = this.#parts;
@@ -83,7 +86,10 @@ export class ClusterStore {
     this.#timer.cancel();
   }
 
-  /** Releases the claim, if this is the last broker. To be called before the broker leaves its cluster. */
+  /**
+   * Releases the cluster's lease on remote storage, if this is the last live broker. Call it before the broker leaves
+   * the cluster.
+   */
   async release(): Promise<void> {
     const { metadata: { image }, nodeId, platform, logger } = this.#parts;
     if ([...image.brokers.keys()].some((id) => id !== nodeId && isAlive(image, id))) return;
@@ -112,8 +118,8 @@ export class ClusterStore {
   }
 
   /**
-   * Returns why this node must not write the mark yet, or null. The node with the lowest id goes first, so that nodes
-   * that start together do not each mark their own folder.
+   * Returns the reason why this node must not write the cluster's marker to remote storage yet, or null if it may. The
+   * node with the lowest id writes first; otherwise nodes that start together could each mark a different folder.
    */
   #whyNotMark(): string | null {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;

@@ -18,22 +18,28 @@ import type { Partition } from "../replica/partition.ts";
 import { readChanges, type VersionOf } from "./store_changes.ts";
 import type { TieringServices } from "./tiering.ts";
 
-/** The state of a partition at its last listing. */
+/** The state of a partition when its remote segments were last listed. */
 interface Followed {
   readonly version: string | null;
-  /** When the partition is listed again even without a change, on the monotonic clock. */
+  /** The monotonic time at which the remote segments are listed again, even if no change was announced. */
   readonly dueMs: number;
-  /** The id of the segment that had the log's last record. */
+  /** The id of the remote segment that contained the last record of the local log. */
   readonly lastId: string | undefined;
 }
 
-/** The rights of a read-only node: it uses the writer's history, and its own writes have no effect. */
+/**
+ * Follows the remote store on a read-only node. As {@link StoreRights}, it adopts the writing cluster's history and
+ * never allows objects to be removed.
+ */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
   readonly #parts: TieringServices & { readonly store: ObjectStore };
-  /** Null for the store of an earlier release, which has no list of changes. */
+  /**
+   * Looks up a partition's version in the writer's list of changes. Null if the store was written by an earlier
+   * release, which keeps no such list.
+   */
   #versionOf: VersionOf | null = null;
-  /** Counts how often another history has taken over the store. */
+  /** A counter that increases each time a cluster with a different history takes over the store. */
   #writer = 0;
   #readMs = -Infinity;
   #reading: Promise<void> | null = null;
@@ -43,7 +49,10 @@ export class StoreFollower implements StoreRights {
     this.#parts = parts;
   }
 
-  /** Reads the writer's history and its changes, once for all partitions that are due. */
+  /**
+   * Reloads the writing cluster's history and list of changes, at most once per task interval. All partitions share the
+   * result.
+   */
   async confirm(): Promise<void> {
     const { platform, config } = this.#parts;
     if (platform.clock.monotonicMs() - this.#readMs < config.get("remote.log.manager.task.interval.ms")) {
@@ -59,7 +68,8 @@ export class StoreFollower implements StoreRights {
   async #read(): Promise<void> {
     const { store, platform, metadata: { image: { clusterId } } } = this.#parts;
     const beganMs = platform.clock.monotonicMs();
-    // Reads the history after the changes, so that the history includes the terms of all these changes.
+    // Reads the list of changes first and the history second, so that the history includes the controller term of every
+    // listed change.
     const versionOf = await readChanges(store, clusterId);
     const history = await readHistory(store, clusterId);
     if (!history.continues(this.history)) this.#writer++;
@@ -68,7 +78,10 @@ export class StoreFollower implements StoreRights {
     this.#readMs = beganMs;
   }
 
-  /** Extends the log to the current end of the store. `store` may have a cache. Throws StoreError. */
+  /**
+   * Appends to the local log the records that are new in remote storage. `store` may be a caching wrapper. Throws
+   * StoreError.
+   */
   async follow(partition: Partition, tier: PartitionTier, store: ObjectStore): Promise<void> {
     await this.confirm();
     const nowMs = this.#parts.platform.clock.monotonicMs();
@@ -83,15 +96,18 @@ export class StoreFollower implements StoreRights {
       await this.#restart(partition, tier);
     }
     await append(partition, tier, store);
-    // Lists again soon after a change, because an object may appear in the store's listing later than the change that
-    // announced it.
+    // After a change, the segments are listed again soon, because a new object may appear in the store's listing only
+    // after the change was announced.
     const dueMs = nowMs + (isSame || before === undefined ? TIER_TIMES.sweepMs : TIER_TIMES.listingMs);
     const { inForce } = tier;
     const lastId = inForce[indexOfOffset(inForce, partition.log.logEndOffset - 1)]?.segment.id;
     this.#followed.set(tier, { version, dueMs, lastId });
   }
 
-  /** Empties the log. Consumers get all earlier records from the store. */
+  /**
+   * Empties the local log and restarts it at the end of remote storage. Consumers then read all earlier records from
+   * remote storage.
+   */
   async #restart(partition: Partition, tier: PartitionTier): Promise<void> {
     const { log, log: { logEndOffset } } = partition;
     const offset = tier.inForce.at(-1)?.to ?? 0;
@@ -104,8 +120,8 @@ export class StoreFollower implements StoreRights {
 }
 
 /**
- * Whether the log must start again because the store no longer continues it. Either the next records are deleted, or
- * the other cluster has replaced the last records after an unclean election or a restore.
+ * Returns whether the local log must be restarted because remote storage no longer continues it. Either the next
+ * records were deleted, or the other cluster replaced the last records after an unclean election or a restore.
  */
 async function mustRestart(
   partition: Partition,

@@ -17,17 +17,17 @@ import type { TieringParts } from "./tiering.ts";
 
 /** The first search runs early, because a folder is removed only when a second search finds it again. */
 const FIRST_SEARCH_MS = 1_000;
-/** The interval of checks whether this node may remove objects. */
+/** How often to check again whether this node may remove objects from remote storage. */
 const WAIT_MS = 1_000;
 
 export class Leftovers {
   readonly #parts: TieringParts;
   /**
-   * Partitions that this broker led and no longer has. They are listed until the metadata shows whether they were
-   * deleted.
+   * Partitions that this broker led and no longer hosts. They stay in this list until the metadata shows whether their
+   * topic was deleted.
    */
   #gone: Partition[] = [];
-  /** The unknown folders of the last search. */
+  /** The folders whose topic was unknown in the previous search. */
   #unknown: ReadonlySet<string> = new Set();
   /** The prefixes of deleted partitions that this node may not remove yet. */
   #waiting: string[] = [];

@@ -12,7 +12,7 @@ import { CLUSTERS } from "../../tier/store/marked_store.ts";
 import { contentOf, getIfPresent, type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
 import type { TieringParts } from "./tiering.ts";
 
-/** The object is stored at most this many times in a `remote.log.manager.task.interval.ms`. */
+/** Upper limit of uploads of the change list per `remote.log.manager.task.interval.ms`. */
 const WRITES_PER_INTERVAL = 6;
 
 function folderOf(clusterId: string): string {
@@ -22,7 +22,7 @@ function folderOf(clusterId: string): string {
 export class ChangesWriter {
   readonly #parts: TieringParts;
   #stored = "";
-  /** The last logged problem. */
+  /** The message of the last logged upload error, so that the same error is logged only once. */
   #reason: string | null = null;
   #timer: Timer | null = null;
   #isDue = false;
@@ -32,7 +32,7 @@ export class ChangesWriter {
     this.#parts = parts;
   }
 
-  /** A partition may have changed. */
+  /** Schedules an upload of the change list, because a partition may have changed in the store. */
   onWorked(): void {
     const { platform, config } = this.#parts;
     this.#isDue = true;
@@ -77,7 +77,9 @@ export class ChangesWriter {
 /** Returns the versions that all brokers have stored for a partition, combined into one string. */
 export type VersionOf = (topicId: Uuid, index: number) => string;
 
-/** Throws StoreError. */
+/**
+ * Reads the change lists of all brokers, and returns a function that looks up a partition's version. Throws StoreError.
+ */
 export async function readChanges(store: ObjectStore, clusterId: string): Promise<VersionOf> {
   const folder = folderOf(clusterId);
   const keys = (await store.list(folder, { after: folder })).map(({ key }) => key).filter((key) =>

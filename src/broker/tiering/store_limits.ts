@@ -12,7 +12,7 @@ const BATCHES_FILE = ".sluice_remote_reads";
 const INDEXES_FILE = ".sluice_remote_indexes";
 
 export class StoreLimits {
-  /** The store as partitions read it. */
+  /** The object store, wrapped with the caches. Partitions read through it. */
   readonly store: ObjectStore;
   readonly copies: StoreQuota;
   readonly reads: StoreQuota;

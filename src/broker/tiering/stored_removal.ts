@@ -9,7 +9,7 @@ import type { Partition } from "../replica/partition.ts";
 
 export interface StoredRemovalParts extends RemovalParts {
   readonly random: Random;
-  /** Whether this broker leads the partition for certain, and its topic still has no remote storage. */
+  /** Whether this broker certainly leads the partition, and remote storage is still disabled for its topic. */
   readonly isWanted: () => boolean;
 }
 
@@ -19,7 +19,7 @@ export class StoredRemoval {
   readonly #beganMs: number;
   #doneMs: number | null = null;
   #running: Promise<void> = Promise.resolve();
-  /** The key of the last marker that was stored here. */
+  /** The object key of the last deletion marker that this instance wrote. */
   #marked = "";
   #isClosed = false;
 

@@ -42,9 +42,9 @@ export interface TieringServices {
 
 export interface TieringParts extends Omit<TieringServices, "tellController"> {
   readonly store: ObjectStore;
-  /** A {@link StoreFollower} on a node that only reads. */
+  /** Decides whether this node may change the store. On a read-only node it is a {@link StoreFollower}. */
   readonly rights: StoreRights;
-  /** {@link TIER_TIMES} unless set. */
+  /** The intervals of remote storage work. Default: {@link TIER_TIMES}. */
   readonly times?: TierTimes | undefined;
 }
 
@@ -53,7 +53,7 @@ interface Task {
   readonly partition: Partition;
   readonly tier: PartitionTier | StoredRemoval;
   failures: number;
-  /** Why the last try failed; null when it did not. */
+  /** The error message of the last attempt; null if that attempt succeeded. */
   reason: string | null;
   /** The timer for the next run; null while the task is running or queued. */
   timer: Timer | null;
@@ -64,18 +64,18 @@ export class Tiering {
   readonly #context: TierContext;
   readonly #limits: StoreLimits;
   readonly #tasks = new Map<Partition, Task>();
-  /** The leader epochs in which partitions were led here without remote storage. */
+  /** For each partition, the leader epoch in which this broker led it without remote storage. */
   readonly #plain = new WeakMap<Partition, number>();
   /**
-   * Partitions that may have no remote storage. The decision waits until the configs from the same metadata are known
-   * too.
+   * Partitions that seem to have remote storage disabled. This is certain only after the configs of the same metadata
+   * update have been applied.
    */
   readonly #maybePlain = new Set<Partition>();
-  /** Removals, finished or not, of partitions that are led here. */
+  /** The running or finished removal of remote data for each partition that this broker leads. */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
   readonly #changes: ChangesWriter;
-  /** Tasks that are due, and run as soon as others are done. */
+  /** Tasks that are due, and wait for a running task to finish. */
   readonly #waiting: Task[] = [];
   #running = 0;
   #timer: Timer;
@@ -103,7 +103,10 @@ export class Tiering {
     this.#timer = this.#lookLater();
   }
 
-  /** A partition was added to this broker, or its role or configs have changed. */
+  /**
+   * Starts or stops the task of a partition. Called when the partition is added to this broker, or its role or configs
+   * change.
+   */
   onRole(partition: Partition): void {
     const task = this.#tasks.get(partition);
     const { config } = partition.log;
@@ -191,12 +194,12 @@ export class Tiering {
     this.#queue(task);
   }
 
-  /** Looks at all partitions again, because the configs of a topic may have changed. */
+  /** Re-evaluates which task each partition needs, because the configs of a topic may have changed. */
   #look(): void {
     for (const partition of this.#parts.replicas.partitions()) this.onRole(partition);
   }
 
-  /** Checks all partitions again after a delay, because broker configs change, too. */
+  /** Schedules the next periodic check of all partitions, which picks up changes of broker configs. */
   #lookLater(): Timer {
     const { config, platform: { timers } } = this.#parts;
     return timers.after(config.get("remote.log.manager.task.interval.ms"), () => {
@@ -262,7 +265,7 @@ export class Tiering {
     task.reason = null;
   }
 
-  /** Logs a problem once, not at every attempt. */
+  /** Counts the failure of a task. Logs the error only if it differs from the task's previous error. */
   #onFailed(task: Task, error: unknown): void {
     if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
     task.failures++;

@@ -1,4 +1,7 @@
-/** AddPartitionsToTxn for one transaction, for clients and for brokers that receive its records. */
+/**
+ * Handles AddPartitionsToTxn for one transaction. The request comes from a client, or from a broker that receives the
+ * transaction's records.
+ */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type {
@@ -53,7 +56,7 @@ export async function addPartitions(
   return resultOf(transaction, () => errorCode);
 }
 
-/** A response with an error code for each partition, in the order of the request. */
+/** Builds the result for one transaction: an error code for each partition, in the order of the request. */
 export function resultOf({ transactionalId, topics }: Transaction, errorOf: ErrorOf): Result {
   return {
     transactionalId,

@@ -10,9 +10,12 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 const MAX_ATTEMPTS = 5;
 
 /**
- * Resolves with the transaction state for the append, or with the coordinator's error. If a marker is written during
- * the request, the request is repeated, because the response may refer to the previous transaction. `start` returns the
- * same guard as long as that guard is valid. It returns null once the transaction is open in the partition.
+ * Calls the coordinator with `ask`. Resolves with the verification guard for the append, or with the coordinator's
+ * error code. If a marker is written during the request, the request is repeated, because the response may refer to the
+ * previous transaction.
+ *
+ * `start` returns the partition's current guard, which changes after a marker. It returns null once the transaction is
+ * open in the partition.
  */
 export async function admission(
   first: VerificationGuard,

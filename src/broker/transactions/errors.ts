@@ -2,7 +2,7 @@
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 
-/** Old clients know PRODUCER_FENCED as INVALID_PRODUCER_EPOCH (KIP-588). */
+/** Maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for old clients that do not know the newer code (KIP-588). */
 export function fencedErrorCode(errorCode: number, isKnown: boolean): number {
   return errorCode === ErrorCode.PRODUCER_FENCED && !isKnown ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode;
 }

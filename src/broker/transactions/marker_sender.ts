@@ -1,6 +1,6 @@
 /**
  * Sends the markers of decided transactions to the leaders of their partitions, until each partition has its marker or
- * is deleted. Markers for the same remote broker are batched into one request per event loop turn.
+ * is deleted. Markers for the same remote broker are batched into one request per iteration of the event loop.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -21,7 +21,7 @@ import type { Peers } from "../peers.ts";
 export interface MarkerSenderParts extends Pick<BrokerContext, "nodeId" | "metadata" | "logger"> {
   readonly peers: Peers;
   readonly timers: Timers;
-  /** Writes markers to partitions that are led here. */
+  /** Writes markers to partitions that this broker leads. */
   readonly writeLocally: (request: WriteTxnMarkersRequest) => Promise<WriteTxnMarkersResponse>;
 }
 
@@ -35,7 +35,7 @@ export interface MarkerJob {
   readonly onWritten: (partitions: readonly TopicPartition[]) => void;
 }
 
-/** Partitions of one job that have the same destination. */
+/** The partitions of one `MarkerJob` whose markers go to the same broker. */
 interface Share {
   readonly job: MarkerJob;
   readonly partitions: TopicPartition[];
@@ -49,7 +49,7 @@ const FENCED_BACKOFF_MS = 30_000;
 
 export class MarkerSender {
   readonly #parts: MarkerSenderParts;
-  /** The requests that are sent at the end of this turn of the event loop. */
+  /** The markers to send at the end of this iteration of the event loop, by destination broker. */
   #outgoing = new Map<NodeId, Share[]>();
 
   constructor(parts: MarkerSenderParts) {
@@ -136,8 +136,8 @@ export class MarkerSender {
   }
 
   /**
-   * Logs a warning. Only an outdated coordinator should reach this point. If a current coordinator does, its client has
-   * to wait.
+   * Logs that a partition rejected a marker as fenced. This should happen only to an outdated coordinator. If it
+   * happens to the current coordinator, the producer has to wait.
    */
   #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
     this.#parts.logger.warn("a partition rejected a transaction marker", {

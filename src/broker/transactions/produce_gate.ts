@@ -17,29 +17,32 @@ import { admission } from "./admission.ts";
 type TopicData = ProduceRequest["topicData"][number];
 type PartitionData = TopicData["partitionData"][number];
 
-/** The transaction state for the append to a partition, or an error code. */
+/** For each partition of a Produce request: the verification guard for its append, or an error code. */
 export type Admissions = ReadonlyMap<PartitionData, VerificationGuard | number>;
 
-/** The first version that names topics by id (KIP-516). */
+/** The first Produce version that identifies topics by id (KIP-516). */
 const FIRST_TOPIC_ID_VERSION = 13;
-/** The first version for which the broker adds the partitions to the transaction. */
+/** The first Produce version for which the broker, not the client, adds the partitions to the transaction. */
 const FIRST_ADDING_VERSION = 12;
 /** The first version whose clients know TRANSACTION_ABORTABLE (KIP-1050). */
 const FIRST_ABORTABLE_VERSION = 11;
 
-/** A partition where a transaction is not known to be open. */
+/** A partition that must be verified with the coordinator, because the transaction is not known to be open in it. */
 interface Question {
   readonly topic: string;
-  /** The transaction state for the append. */
+  /** The verification guard that is passed to the append if the coordinator agrees. */
   readonly guard: VerificationGuard;
   /**
-   * Returns the same guard while it is valid, and a new guard after a marker; null when the transaction is open in the
-   * partition.
+   * Returns the partition's current verification guard, which changes after a marker. Returns null when the transaction
+   * is open in the partition.
    */
   readonly start: () => VerificationGuard | null;
 }
 
-/** The name of a topic in a request; undefined when it has an id that this broker does not know. */
+/**
+ * Returns the name of a topic in a Produce request; undefined if the request uses a topic id that this broker does not
+ * know.
+ */
 export function topicNameIn(
   { name, topicId }: TopicData,
   { metadata }: BrokerContext,
@@ -77,8 +80,8 @@ export function* admitTransaction(
 }
 
 /**
- * The partitions where the transaction is not known to be open. Partitions that this broker does not lead get their
- * result in `admissions`.
+ * Returns the partitions that must be verified, because the transaction is not known to be open in them. For partitions
+ * that this broker does not lead, it stores an error code in `admissions`.
  */
 function questionsOf(
   broker: BrokerContext,
@@ -111,7 +114,10 @@ function questionsOf(
   return questions;
 }
 
-/** Maps an error code for a producer. Old producers would treat some retriable codes as fatal. */
+/**
+ * Maps the coordinator's error code to a code for the Produce response. Old producers would treat some retriable
+ * coordinator errors as fatal.
+ */
 function toProducer(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:
@@ -120,7 +126,8 @@ function toProducer(errorCode: number, apiVersion: number): number {
       return apiVersion >= FIRST_ABORTABLE_VERSION ? errorCode : ErrorCode.INVALID_TXN_STATE;
     case ErrorCode.CONCURRENT_TRANSACTIONS:
       return apiVersion >= FIRST_ADDING_VERSION ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS;
-    // The coordinator does not know the topic of another batch yet.
+    // OPERATION_NOT_ATTEMPTED means that the coordinator does not yet know the topic of another partition in the same
+    // request.
     case ErrorCode.OPERATION_NOT_ATTEMPTED:
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:

@@ -1,4 +1,7 @@
-/** The transaction coordinator of a broker: a shard for each `__transaction_state` partition that is led here. */
+/**
+ * The transaction coordinator of a broker. It runs one shard for each `__transaction_state` partition that this broker
+ * leads.
+ */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { TRANSACTIONS_TOPIC } from "../../core/topic_names.ts";
@@ -36,7 +39,7 @@ export interface TransactionCoordinatorParts extends CoordinatorParts {
   readonly nodeId: NodeId;
   readonly markerPeers: Peers;
   readonly verifierPeers: Peers;
-  /** The handlers of this broker, for requests to itself. */
+  /** This broker's own request handlers, which are called directly when the broker is the destination of a request. */
   readonly local: {
     readonly addPartitions: (request: AddPartitionsToTxnRequest) => Promise<AddPartitionsToTxnResponse>;
     readonly writeMarkers: (request: WriteTxnMarkersRequest) => Promise<WriteTxnMarkersResponse>;
@@ -45,7 +48,7 @@ export interface TransactionCoordinatorParts extends CoordinatorParts {
 
 export class TransactionCoordinator {
   readonly shards: LedShards<TransactionRunner>;
-  /** How often a partition could not be written to for a transaction. */
+  /** The number of failed verifications of transactional writes. */
   verificationFailures = 0;
   readonly #parts: TransactionCoordinatorParts;
   readonly #markers: MarkerSender;
@@ -90,7 +93,7 @@ export class TransactionCoordinator {
     return await shard.request(request);
   }
 
-  /** The state of a transactional id, or an error code. */
+  /** Returns the state of a transactional id, or an error code. */
   find(transactionalId: string): TransactionSummary | number {
     if (transactionalId === "") return ErrorCode.INVALID_REQUEST;
     const runner = this.shards.shardOf(transactionalId);
@@ -157,7 +160,7 @@ function stateTopic({ config, metadata }: TransactionCoordinatorParts): TopicToC
 
 const CONFLICT_WAIT_MS = 200;
 
-/** The settings of a shard's transactions. */
+/** Returns the transaction settings of a shard, read from the broker config. */
 export function transactionConfigOf(config: BrokerConfig): TransactionConfig {
   return {
     maxTimeoutMs: config.get("transaction.max.timeout.ms"),

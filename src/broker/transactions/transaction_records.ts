@@ -29,8 +29,8 @@ const keys = new ByteWriter(1024);
 const values = new ByteWriter(1024);
 
 /**
- * The bytes of a record, valid until the next one is encoded. With `transaction.version` 0, older brokers can read
- * it.
+ * Encodes a record. The bytes are valid only until the next call. With `transaction.version` 0, it uses the format that
+ * older brokers can read.
  */
 export function encodeTransactionRecord(
   { transactionalId, state }: TransactionRecord,
@@ -67,7 +67,7 @@ function toValue(state: TransactionState): TransactionLogValue {
   };
 }
 
-/** A record of the log; null for kinds that are not known. Throws DecodeError. */
+/** Decodes a record of `__transaction_state`. Returns null for an unknown record type. Throws DecodeError. */
 export function decodeTransactionRecord(key: Uint8Array, value: Uint8Array | null): TransactionRecord | null {
   const keyReader = new ByteReader(key);
   if (keyReader.readInt16() !== TRANSACTION_LOG) return null;

@@ -1,4 +1,4 @@
-/** Runs the transaction shard of one `__transaction_state` partition that is led here. */
+/** Runs the transaction shard of one `__transaction_state` partition that this broker leads. */
 
 import { TransactionShard } from "../../coordinator/transaction/transaction_shard.ts";
 import type {

@@ -1,7 +1,7 @@
 /**
  * Checks with the coordinator of a transaction, local or remote, whether a partition may be written to (KIP-890). With
  * transaction protocol 1, the coordinator only verifies the partition. With protocol 2, it adds the partition to the
- * transaction. Verifications for the same broker are batched into one request per event loop turn.
+ * transaction. Verifications for the same broker are batched into one request per iteration of the event loop.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -17,7 +17,7 @@ import {
 import type { BrokerContext } from "../context.ts";
 import type { Peers } from "../peers.ts";
 
-/** The partitions that a transaction wants to write to. */
+/** A request to verify that a transaction may write to one partition. */
 export interface Question {
   readonly transactionalId: string;
   readonly producerId: Long;
@@ -48,7 +48,7 @@ interface Bundle {
 
 export class Verifier {
   readonly #parts: VerifierParts;
-  /** The requests that are sent at the end of this turn of the event loop. */
+  /** The verifications to send at the end of this iteration of the event loop, by coordinator. */
   #outgoing = new Map<NodeId, Map<string, Bundle>>();
 
   constructor(parts: VerifierParts) {
@@ -143,7 +143,8 @@ function toTransaction({ question, partitions }: Bundle): Transaction {
   const { transactionalId, producerId, producerEpoch, adds } = question;
   return {
     transactionalId,
-    // Rounding is harmless: coordinators never assign ids beyond the safe integers, so no producer has such an id.
+    // Converting the producer id to a number may round it. That is harmless, because coordinators assign only safe
+    // integers.
     producerId: Number(producerId),
     producerEpoch,
     verifyOnly: !adds,

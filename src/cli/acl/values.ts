@@ -1,4 +1,4 @@
-/** How rules are written on the command line: `alice read,write topic:orders-*`. */
+/** The command-line syntax of ACLs, for example `alice read,write topic:orders-*`. */
 
 import { type AclRule, parseOperation } from "../../admin/access/acls.ts";
 import type { CliContext } from "../context.ts";

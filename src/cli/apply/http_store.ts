@@ -1,4 +1,7 @@
-/** Any registry with Confluent's routes, as the store of a cluster file's schemas. */
+/**
+ * Implements `SchemaStore` over Confluent's REST API, so that the schemas of a cluster file can go to any compatible
+ * registry.
+ */
 
 import type { SchemaStore } from "../../admin/cluster_file/schema_store.ts";
 import type { ParsedSchemas } from "../../registry/parsed.ts";
@@ -6,9 +9,9 @@ import type { RegistryConfig, StoredSchema } from "../../registry/records.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import { schemasOf, versionsPath } from "../shared/schemas/schemas.ts";
 
-/** The codes for a subject without settings of its own. */
+/** The registry's error codes which mean that a subject has no config of its own. */
 const NO_CONFIG = [40401, 40408];
-/** The values of the fields that a registry leaves out. */
+/** Default values for the fields that a registry omits from its responses. */
 const DEFAULTS = { schemaType: "AVRO", references: [], metadata: null, ruleSet: null, deleted: false };
 
 const configPath = (subject: string | null) =>

@@ -21,7 +21,10 @@ import { httpStore } from "./http_store.ts";
 
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
-/** Connects to the cluster and, on demand, to its schema registry. The notes are printed at the end. */
+/**
+ * Runs `use` with a connection to the cluster and, on demand, to its schema registry. Afterwards prints the notes that
+ * `use` collected.
+ */
 async function withTarget<T>(
   options: RegistryOptions,
   context: CliContext,
@@ -69,7 +72,10 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
   });
 }
 
-/** Changes are included, because a config that is reset may shorten the retention. */
+/**
+ * Asks the user to confirm deletions and updates. Updates are included because resetting a config may shorten the
+ * retention.
+ */
 async function confirmPruning(changes: readonly Change[], context: CliContext): Promise<void> {
   const risky = changes.filter(({ action }) => action !== "create");
   if (risky.length === 0) return;
@@ -110,7 +116,7 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
     return await exportCluster(target, SECTION_NAMES.filter((name) => withSchemas || name !== "schemas"));
   });
   const { stdout } = context.process;
-  // Output to a file keeps every character of a schema unchanged.
+  // Writes the raw text if the output is not a terminal, so that every character of a schema stays unchanged.
   await (stdout.isTerminal ? print(context, text) : stdout.write(encodeUtf8(text)));
 }
 

@@ -1,4 +1,4 @@
-/** A latency histogram with buckets of 2%, so that memory does not grow with the number of samples. */
+/** A latency histogram whose bucket limits grow by 2% each, so that memory does not grow with the number of samples. */
 
 const STEP = Math.log(1.02);
 const LEAST_MS = 0.001;
@@ -15,7 +15,7 @@ export class Latencies {
     this.#maxMs = Math.max(this.#maxMs, ms);
   }
 
-  /** The latency at this quantile, in milliseconds; 0 without samples. */
+  /** Returns the latency at the quantile `share` (0 to 1), in milliseconds; 0 without samples. */
   at(share: number): number {
     let left = Math.ceil(this.#total * share);
     for (const [step, count] of [...this.#counts].sort(([a], [b]) => a - b)) {

@@ -14,9 +14,9 @@ import { producerOptions } from "../shared/records/producer_flags.ts";
 import type { BenchOptions } from "./command.ts";
 import { Latencies } from "./latencies.ts";
 
-/** How many records are sent in a turn of the event loop. */
+/** How many records are sent before yielding to the event loop. */
 const RECORDS_PER_TURN = 100;
-/** How long the reader may take for the last records, in milliseconds. */
+/** How long to wait for the consumer to receive the last records, in milliseconds. */
 const LAST_READ_MS = 5_000;
 
 interface Side {

@@ -13,7 +13,8 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
   ]);
   const load = async (context: CliContext) => {
     const loaded = await loadSettings(options, context);
-    // Rejects only the flag, not the config. log.dirs may be set for all nodes, and an ephemeral node ignores it.
+    // An ephemeral node rejects the flag --data-dir, but ignores the config log.dirs, because that config may be shared
+    // by all nodes.
     if (options.dataDir !== undefined && loaded.config.get("ephemeral")) {
       throw new UsageError(
         "--ephemeral and --data-dir cannot be used together, because ephemeral data is deleted on exit",
@@ -22,7 +23,7 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
     return loaded;
   };
   if (options.apply === undefined) return await runBroker(load, context);
-  // An invalid file is refused before the node starts.
+  // Reads the cluster file first, so that an invalid file fails before the node starts.
   const { readClusterFile } = await import("../../admin/cluster_file/cluster_file.ts");
   const access = { disk: context.platform.disk, env: (name: string) => context.process.env(name) };
   return await runBroker(load, context, { clusterFile: readClusterFile(options.apply, access) });

@@ -1,4 +1,4 @@
-/** `sluice certificate`: its flags. */
+/** The flags of `sluice certificate`. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
 import {

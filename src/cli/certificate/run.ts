@@ -1,4 +1,4 @@
-/** Creates certificates and writes them to files that are easy to find. */
+/** Creates certificates, and writes each to a file that is named after its node or client. */
 
 import { UsageError } from "../../core/errors.ts";
 import { type Identity, issue, makeAuthority } from "../../security/certificates/issue.ts";
@@ -34,7 +34,7 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
   }
 }
 
-/** The name is used as a file name. */
+/** Validates the name of a node or client, which is also used as a file name. */
 function nameOf(text: string): string {
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_.:@ -]*$/u.test(text) && text !== "ca") return text;
   throw new UsageError(`invalid name "${text}"; expected letters, digits and ._:@-, and not "ca"`);

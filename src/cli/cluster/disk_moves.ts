@@ -1,4 +1,4 @@
-/** Moves replicas between the disks of their brokers, for the commands that do so. */
+/** Moves replicas between the disks of a broker. Several `sluice cluster` commands use this module. */
 
 import { describeLogDirs } from "../../client/admin/cluster.ts";
 import {
@@ -44,7 +44,7 @@ function reasonOf(errorCode: number): string | null {
     : null;
 }
 
-/** Waits until no copy of these replicas is in progress, then removes the throttle. */
+/** Waits until all replicas in `wanted` are copied to their new disks, then removes the throttle. */
 function waitForDisks(
   cluster: Cluster,
   wanted: readonly DirectoryWanted[],

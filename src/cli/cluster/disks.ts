@@ -13,7 +13,7 @@ import { moveBetweenDisks } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
 import { checkBrokers } from "../shared/moves/move_partitions.ts";
 
-/** `TOPIC:PARTITION=BROKER:DIRECTORY` */
+/** Parses a move in the format `TOPIC:PARTITION=BROKER:DIRECTORY`. */
 export function parseDirectoryWanted(text: string): DirectoryWanted {
   const match = /^([^:=\s]+):(\d{1,9})=(\d{1,9}):(.+)$/.exec(text);
   if (match === null) {

@@ -15,7 +15,7 @@ import { chosenPartitions } from "../shared/values/partitions.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 
-/** `TOPIC:PARTITION`. */
+/** Parses a partition in the format `TOPIC:PARTITION`. */
 export function parsePartition(text: string): TopicPartition {
   const match = /^([^:=\s]+):(\d{1,9})$/.exec(text);
   if (match === null) {

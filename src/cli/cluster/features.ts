@@ -60,7 +60,7 @@ export const upgradeCommand = defineCommand({
   },
 });
 
-/** The change that `FEATURE=LEVEL` or `FEATURE` asks for. */
+/** Parses `FEATURE=LEVEL` into a level change. `FEATURE` alone means the highest supported level. */
 function namedChange(text: string, features: readonly Feature[]) {
   const [, name, level] = /^([^=]*)(?:=(.*))?$/s.exec(text)!;
   const feature = features.find((one) => one.name === name);

@@ -1,4 +1,4 @@
-/** `sluice cluster log-level`: the root logger of brokers (KIP-412). */
+/** `sluice cluster log-level`: shows or sets the level of the brokers' root logger (KIP-412). */
 
 import { alterConfigs, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { mustSucceed } from "../../client/errors.ts";
@@ -37,7 +37,7 @@ export const logLevelCommand = defineCommand({
         (options.broker === undefined ? running : [options.broker]).map(async (broker) => {
           const resource = { type: ResourceType.BROKER_LOGGER, name: String(broker) };
           if (options.level !== undefined) {
-            // Kafka calls the level WARN.
+            // Maps the level "warning" to Kafka's name for it, WARN.
             const change = { name: ROOT, value: options.level.toUpperCase().replace("WARNING", "WARN") };
             mustSucceed(
               `set the log level of broker ${broker}`,

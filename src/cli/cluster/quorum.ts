@@ -106,7 +106,7 @@ async function show(quorum: QuorumDescription, context: CliContext): Promise<voi
   );
 }
 
-/** An age in a readable form. */
+/** Formats the time since the timestamp `ms`, for example "5 min ago". */
 function ago(ms: number, nowMs: number): string {
   if (ms < 0) return "never";
   const passedMs = Math.max(0, nowMs - ms);

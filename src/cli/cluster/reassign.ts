@@ -118,7 +118,7 @@ async function plan(
   return movesTo(wanted, topics, dirs.flatMap((one) => one.replicas));
 }
 
-/** Cancels the named moves, or all. */
+/** Cancels the reassignments of the `named` partitions, or all reassignments if none is named. */
 async function cancel(
   cluster: Cluster,
   named: readonly ReplicasWanted[],

@@ -1,4 +1,4 @@
-/** Completions for bash, of any version from 3.2 on and without further packages. */
+/** Generates the completion script for bash 3.2 or later. The script needs no extra packages. */
 
 import { groupsOf, type LeafPath, leavesOf, type Values, type WordOption, type WordTree } from "./tree.ts";
 

@@ -6,7 +6,7 @@ import { print } from "../context.ts";
 import { argument, choice, message } from "../shared/values/options.ts";
 import type { WordTree } from "./tree.ts";
 
-/** The command for shell completion of all commands below `root`. */
+/** Creates the `completions` command, which covers all commands below `root`. */
 export function completionsCommand(root: Group): Command {
   return defineCommand({
     options: { shell: argument(choice(["bash", "zsh", "fish"], { metavar: "SHELL" })) },

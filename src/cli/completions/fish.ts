@@ -78,7 +78,7 @@ function valueSpec(values: Values): string {
   }
 }
 
-/** Files are completed only where there are no other completions. */
+/** Returns fish's completion flags for a positional argument. File names are offered only if the argument is a file. */
 function argumentSpec(values: Values): string {
   return values.kind === "anything" ? "-f" : valueSpec(values).replace(/^-[xr] /, "");
 }

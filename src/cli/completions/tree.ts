@@ -8,10 +8,10 @@ import { docsOf, type OptionDocs } from "../shared/parser_docs.ts";
 export type Values =
   | { readonly kind: "choices"; readonly choices: readonly string[] }
   | { readonly kind: "files" | "directories" | "anything" }
-  /** The names that `sluice OF list` knows. */
+  /** Resource names, which the completion script gets by running `sluice <of> list`. */
   | { readonly kind: "names"; readonly of: string };
 
-/** Values that a command can list, by their names in usage lines. */
+/** Maps a placeholder in usage lines, such as TOPIC, to the command group whose `list` prints the possible values. */
 const LISTED: Readonly<Record<string, string>> = {
   TOPIC: "topic",
   GROUP: "group",
@@ -28,7 +28,7 @@ export interface WordOption {
   readonly brief: string;
   readonly repeats: boolean;
   readonly metavar: string | undefined;
-  /** Null for an option that takes no value. */
+  /** How to complete the option's value; null if the option takes no value. */
   readonly values: Values | null;
 }
 
@@ -37,7 +37,7 @@ export interface WordLeaf {
   readonly name: string;
   readonly brief: string;
   readonly options: readonly WordOption[];
-  /** Null for a command without arguments. */
+  /** How to complete the command's positional argument; null if the command has none. */
   readonly argument: Values | null;
 }
 
@@ -50,7 +50,7 @@ export interface WordGroup {
 /** The program with its top-level commands. */
 export type WordTree = WordGroup;
 
-/** A leaf and the words that lead to it, without the program's name. */
+/** A runnable command and the words that select it, without the program's name. */
 export interface LeafPath {
   readonly path: readonly string[];
   readonly leaf: WordLeaf;
@@ -64,7 +64,7 @@ const help: WordOption = {
   values: null,
 };
 
-/** Everything that can be typed. Loads every command. */
+/** Builds the tree of all commands, options and values that can be completed. Loads the module of every command. */
 export async function wordTree(root: Group): Promise<WordTree> {
   const tree = await groupWords(root);
   const explained = [...root.commands, ...root.pages ?? []].map(({ name }) => name);
@@ -83,7 +83,7 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const options = docs.sections.flatMap((section) => section.options).map(optionWords);
   const [argument, ...others] = docs.arguments;
   const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices);
-  // The name of a new resource cannot be completed. Only the first argument can be a new name.
+  // Offers no existing names for `create`, which needs a new name, or for a command with several different arguments.
   const isOther = values?.kind === "names" && (name === "create" || others.length > 0);
   return {
     name,
@@ -113,14 +113,14 @@ function valuesNamed(metavar: string, choices: readonly string[]): Values {
   return of === undefined ? { kind: "anything" } : { kind: "names", of };
 }
 
-/** The leaves of a tree in order. */
+/** Returns all runnable commands of a tree in order, each with its path. */
 export function leavesOf({ commands }: WordGroup, path: readonly string[] = []): LeafPath[] {
   return commands.flatMap((one) =>
     "commands" in one ? leavesOf(one, [...path, one.name]) : [{ path: [...path, one.name], leaf: one }]
   );
 }
 
-/** The groups below the program. */
+/** Returns the top-level command groups, such as `topic`. */
 export function groupsOf({ commands }: WordGroup): WordGroup[] {
   return commands.filter((one): one is WordGroup => "commands" in one);
 }

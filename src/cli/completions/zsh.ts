@@ -1,4 +1,4 @@
-/** Completions for zsh: a file for $fpath that can be sourced too. */
+/** Generates the completion script for zsh. It works both as a file in $fpath and when sourced. */
 
 import {
   groupsOf,

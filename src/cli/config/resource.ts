@@ -32,7 +32,7 @@ export function chosenResource(
   throw new UsageError("missing resource; expected one of --topic, --broker, --all-brokers or --group");
 }
 
-/** The known configs of a kind of resource. */
+/** Returns the table of known configs for the type of a resource. */
 export function tableOf({ type }: ConfigResource): Table {
   if (type === ResourceType.TOPIC) return topicTable;
   return type === ResourceType.GROUP ? groupTable : brokerTable;

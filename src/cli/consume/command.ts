@@ -1,4 +1,4 @@
-/** `sluice consume`: its flags. */
+/** The flags of `sluice consume`. */
 
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";

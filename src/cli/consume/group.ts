@@ -62,7 +62,7 @@ class GroupReader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
-  /** For --exit: the end offsets of this member's partitions. A partition is listed until it reaches its end. */
+  /** For --exit: the end offset of each assigned partition. A partition is removed when reading reaches that offset. */
   readonly #ends = new Map<string, number>();
   #topics: readonly string[];
   /** Whether this member has received an assignment from the group. The assignment may be empty. */
@@ -93,7 +93,8 @@ class GroupReader {
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
-          // Closes the consumer here, because no further record may arrive to end its wait.
+          // If the offset reset finished the last partition, closes the consumer. Otherwise it could wait forever for
+          // another record.
           if (this.#endAt(place, to) && this.#isDone) void this.#consumer.close();
         },
       },
@@ -132,7 +133,7 @@ class GroupReader {
     }
   }
 
-  /** Adds topics that now match, and drops topics that are gone. */
+  /** Updates the subscription: adds new topics that match the patterns, and drops deleted topics. */
   async #followPatterns(): Promise<void> {
     const found = await matchingTopics(this.#cluster, this.#options.topics, { mayCome: true });
     const topics = [...new Set(found)];
@@ -152,7 +153,7 @@ class GroupReader {
     return upTo;
   }
 
-  /** Whether `offset` is where reading of a partition ends. */
+  /** Marks the partition as finished and returns true if `offset` has reached its end offset. */
   #endAt(place: TopicPartition, offset: number): boolean {
     return offset >= (this.#ends.get(keyOf(place)) ?? Infinity) && this.#ends.delete(keyOf(place));
   }
@@ -162,14 +163,14 @@ class GroupReader {
     if (places.length > 0) this.#tell("reads", partitions);
     if (!this.#options.exit) return;
     if (places.length > 0) await this.#findEnds(places);
-    // The assignment may be empty because other members own all partitions. Only with cooperative-sticky may they still
-    // have to give up some.
+    // With cooperative-sticky, an empty first assignment is not final, because other members may still have to release
+    // partitions. Waits for the next assignment.
     else if (!this.#hasJoined && this.#options.assignor === "cooperative-sticky") return;
     else if (!this.#hasJoined) {
       await sayLine(this.#context, "all partitions are assigned to other members of the group");
     }
     this.#hasJoined = true;
-    // Closes the consumer here, because no further record may arrive to end its wait.
+    // If nothing is left to read, closes the consumer. Otherwise it could wait forever for another record.
     if (this.#isDone) void this.#consumer.close();
   }
 
@@ -184,7 +185,8 @@ class GroupReader {
       const end = ends[index]!;
       const { startOffset, endOffset } = bounds[index]!;
       const position = this.#consumer.position(place) ?? 0;
-      // The records at the committed offset may be deleted; the consumer then continues at the start.
+      // The committed offset may be out of range, for example after retention. The consumer then continues at the log
+      // start offset.
       const isThere = position >= startOffset && position <= endOffset;
       if ((isThere ? position : startOffset) < end) this.#ends.set(keyOf(place), end);
     }

@@ -27,7 +27,7 @@ const SCHEMA_TIMEOUT_MS = 10_000;
 /** The maximum number of different record problems to report. */
 const MAX_TOLD = 20;
 
-/** Reports that the next records to print are gone. */
+/** Warns that the offset `from` no longer exists, and that reading continues at `to`. */
 export function tellReset(
   context: CliContext,
   place: TopicPartition,
@@ -38,13 +38,13 @@ export function tellReset(
 }
 
 export class RecordOutput {
-  /** The offset that the last {@link take} has reached. */
+  /** The offset up to which the latest call of {@link take} has printed records (exclusive). */
   printedUpTo = 0;
   readonly #print: RecordPrinter;
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #schemas: ReturnType<typeof openSchemasLater>;
-  /** Null when only bytes are printed. */
+  /** Decodes records with their schemas; null if the raw bytes are printed. */
   readonly #readable: ReadableRecords | null;
   #readAs: Partial<Record<RecordPart, ReadAs | undefined>> = {};
   #waiting = new ByteWriter(OUTPUT_BYTES);
@@ -98,7 +98,7 @@ export class RecordOutput {
     return (await schemaOfFile(text, this.#schemas.fence, this.#context)).schema;
   }
 
-  /** Whether --count records were printed. */
+  /** Whether the number of records given by --count has been printed. */
   get isFull(): boolean {
     return this.#left <= 0;
   }
@@ -133,7 +133,10 @@ export class RecordOutput {
     return upTo;
   }
 
-  /** Each kind of problem is reported once: messages that differ only in their values count as one kind. */
+  /**
+   * Warns about a key or value that has a decoding problem. Each kind of problem is reported once; messages that differ
+   * only in their values count as one kind.
+   */
   #tell(
     { json, schema, problem }: Decoded,
     part: RecordPart,
@@ -165,7 +168,7 @@ export class RecordOutput {
     this.#spare = full;
   }
 
-  /** A running {@link take} ends soon. */
+  /** Closes the output. A running {@link take} stops at the next record. */
   close(): void {
     this.#isClosed = true;
     this.#schemas.close();

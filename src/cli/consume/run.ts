@@ -64,7 +64,10 @@ async function whereToBegin(
   }));
 }
 
-/** Some partitions may be shorter than others, and have nothing to read yet. */
+/**
+ * Throws if the start offset is beyond the end of every partition. If only some partitions are too short, that is no
+ * error: they have nothing to read yet.
+ */
 function refuseMissingOffset(points: readonly StartingPoint[]): void {
   const [first] = points;
   if (first === undefined || points.some(({ offset, endOffset }) => offset <= endOffset)) return;
@@ -75,7 +78,9 @@ function refuseMissingOffset(points: readonly StartingPoint[]): void {
   );
 }
 
-/** Without new records, a user may be expecting the existing ones. */
+/**
+ * Tells a user at a terminal that the command waits for new records, because the user may expect the existing records.
+ */
 async function explainWaiting(options: ConsumeOptions, context: CliContext): Promise<void> {
   const { stdout, stderr } = context.process;
   const waits = options.from === undefined && defaultPosition(options).at === "end";
@@ -94,9 +99,9 @@ class Reader {
   readonly #output: RecordOutput;
   /** The end offset of each partition that has not reached its end yet. */
   readonly #ends = new Map<string, number>();
-  /** The partitions that were found so far. */
+  /** All partitions that this reader has discovered so far. */
   readonly #found = new Map<string, TopicPartition>();
-  /** The positions of the reader. */
+  /** The current offset of the reader in each partition. */
   readonly #positions = new Map<string, number>();
   readonly #endOfWaitingMs: Long;
   #failure: unknown;
@@ -120,7 +125,8 @@ class Reader {
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
         this.#endAt(place, to);
-        // Closes the consumer here, because no further record may arrive to end its wait.
+        // If the offset reset finished the last partition, closes the fetcher. Otherwise it could wait forever for
+        // another record.
         if (this.#isDone) this.#fetcher.close();
       },
     });
@@ -167,7 +173,10 @@ class Reader {
     }
   }
 
-  /** Ends reading at the time of --until. */
+  /**
+   * Starts a timer that fixes the end offsets when the time of --until arrives. Returns null if there is no future time
+   * to wait for.
+   */
   #endInTime(): Timer | null {
     if (this.#endOfWaitingMs === Infinity) return null;
     const { clock, timers } = this.#context.platform;
@@ -181,7 +190,7 @@ class Reader {
     );
   }
 
-  /** Sets the missing end offsets to the current ones. */
+  /** Looks up the offset at the --until time for each partition that has no end offset yet. */
   async #findEnds(): Promise<void> {
     const places = [...this.#ends].filter(([, end]) => end === Infinity).map(([key]) =>
       this.#found.get(key)!
@@ -196,7 +205,10 @@ class Reader {
     if (this.#isDone) this.#fetcher.close();
   }
 
-  /** Reads partitions that were created since the last check; all their records are new. */
+  /**
+   * Starts reading the partitions that were created since the last check. They are read from the start, because all
+   * their records are new.
+   */
   async #beginLaterOnes(): Promise<void> {
     const { topics, partitions: only } = this.#options;
     const names = await matchingTopics(this.#cluster, topics, { mayCome: true });

@@ -5,12 +5,12 @@ import type { Isolation } from "../../client/offsets.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import type { ConsumeOptions } from "./command.ts";
 
-/** Whether reading has an end in every partition. */
+/** Whether reading stops at an end offset in every partition, because of --exit or --until. */
 export function hasEnds({ exit, until }: ConsumeOptions): boolean {
   return exit || until !== undefined;
 }
 
-/** The wall-clock time until which new records are awaited; Infinity without such a time. */
+/** Returns the wall-clock time of --until if the command has to wait for that time; otherwise Infinity. */
 export function endOfWaiting({ exit, until }: ConsumeOptions, nowMs: number): Long {
   return !exit && until?.at === "time" && until.timestampMs > nowMs ? until.timestampMs : Infinity;
 }

@@ -1,4 +1,4 @@
-/** `sluice context list | set | use | remove`: named clusters. */
+/** `sluice context list | set | use | remove`: manages saved, named cluster connections. */
 
 import { ClientConfig } from "../../config/client_config.ts";
 import { formatProperties, parseProperties } from "../../config/sources/properties_file.ts";
@@ -47,7 +47,8 @@ export const listCommand = defineCommand({
 });
 
 /**
- * The settings to save for the connection flags, including the password if there is one. They work from any directory.
+ * Converts the connection flags into the settings to save, including the password if there is one. Paths are made
+ * absolute, so that they work from any directory.
  */
 async function keptSettings(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
   const { clientSettings } = await import("../shared/connection/access.ts");

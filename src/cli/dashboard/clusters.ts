@@ -18,7 +18,10 @@ import { HiddenRegistry, openRegistry } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
-/** The cluster that flags or variables name; otherwise all contexts, with the current context first. */
+/**
+ * Returns the cluster that flags or environment variables select. If they select none, returns the clusters of all
+ * contexts, the current context first.
+ */
 export async function clustersOf(
   given: DashboardOptions,
   context: CliContext,
@@ -66,7 +69,8 @@ export async function clustersOf(
 async function accessOf(options: DashboardOptions, context: CliContext): Promise<RemoteAccess> {
   const { client } = await clientOf(options, context);
   let opening: Promise<RegistryClient> | null = null;
-  // A failure is not cached, because the cluster may have been down. The next request tries again.
+  // Opens the schema registry once and caches it. A failure is not cached, because the cluster may have been down only
+  // temporarily.
   const registry = () =>
     opening ??= openRegistry(options, context).catch((error) => {
       opening = null;
@@ -104,7 +108,8 @@ function asProblem(error: unknown): never {
 }
 
 /**
- * Throws {@link UsageError} unless the cluster checks each user's password. No user may act with someone else's login.
+ * Returns a function that connects with a dashboard user's own name and password. Throws {@link UsageError} if the
+ * cluster does not check passwords, because a user could then act as someone else.
  */
 async function accessForUsers(options: DashboardOptions, context: CliContext): Promise<AccessFor> {
   const settings = clientSettings(options, context);

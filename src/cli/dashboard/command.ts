@@ -1,4 +1,4 @@
-/** `sluice dashboard`: its flags. */
+/** The flags of `sluice dashboard`. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";

@@ -1,7 +1,7 @@
 /**
- * A node of a demo cluster, in its own process. It runs a broker as `sluice broker` does, but on a network that its
- * keeper (the parent process) can disconnect. The keeper sends one word per line on standard input. When that input
- * ends, the keeper has exited, and the node exits too.
+ * A node of a demo cluster, in its own process. It runs a broker as `sluice broker` does, but on a network that the
+ * parent process can disconnect. The parent sends one command per line on standard input. When that input ends, the
+ * parent has exited, and the node exits too.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -15,10 +15,10 @@ import { type DemoNodeSettings, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { checkIsSample } from "./sample_program.ts";
 import { SeverableNetwork } from "./severable_network.ts";
 
-/** The messages of the keeper. */
+/** The commands that the parent process sends to a demo node. */
 export type KeeperWord = "isolate" | "heal";
 
-/** How long a node may take to end once its keeper is gone, in milliseconds. */
+/** How long a node may take to stop after its parent process has exited, in milliseconds. */
 const STOP_TIMEOUT_MS = 5_000;
 
 export async function runDemoNode(settings: DemoNodeSettings, context: CliContext): Promise<number> {

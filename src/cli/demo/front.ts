@@ -1,6 +1,6 @@
 /**
- * The single address of a demo cluster's dashboard. It serves the page and the laboratory itself and proxies everything
- * else to a healthy node, so that the page keeps working when nodes are killed.
+ * The reverse proxy in front of a demo cluster's dashboard. It serves the page and the API for simulated failures
+ * itself. It forwards all other requests to a healthy node, so that the page keeps working when nodes are killed.
  */
 
 import { Hono } from "hono";
@@ -25,7 +25,7 @@ const actions: readonly DemoAction[] = [
   "heal",
 ];
 
-/** Headers that belong to one connection, or to the previous server. */
+/** Headers that the proxy does not forward, because they apply to only one hop. */
 const HOP_HEADERS = [
   "connection",
   "keep-alive",
@@ -52,7 +52,7 @@ export class Front {
     this.#nodes = nodes;
   }
 
-  /** Registers everything. Separate from the constructor, because the keeper needs the front as well. */
+  /** Registers the HTTP routes. The constructor cannot do this, because `control` itself depends on this `Front`. */
   serve(control: DemoControl): void {
     this.app.onError((error, { req }) => {
       const problem = error instanceof Problem
@@ -142,9 +142,9 @@ export class Front {
 
 interface UnderWay {
   readonly signal: AbortSignal;
-  /** Ends it. */
+  /** Aborts the request. */
   end(): void;
-  /** The request has ended normally. */
+  /** Stops tracking the request after it has ended normally. */
   release(): void;
 }
 

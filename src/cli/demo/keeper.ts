@@ -1,4 +1,7 @@
-/** Manages the nodes of the demo cluster: starts them, and executes the actions of the laboratory. */
+/**
+ * Manages the nodes of the demo cluster: starts them, and simulates the failures that the user selects in the
+ * dashboard.
+ */
 
 import type { DemoAction, DemoControl, DemoNode } from "../../http/demo.ts";
 import type { KeptNode } from "./kept_node.ts";

@@ -1,4 +1,4 @@
-/** A node of the demo cluster as its keeper sees it: the process, and the actions applied to it. */
+/** The parent process's handle for one demo node: the child process, and the simulated failures applied to it. */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Address } from "../../platform/network/network.ts";
@@ -19,7 +19,7 @@ const KEPT_LINES = 20;
 export interface KeptNodeParts {
   readonly process: Process;
   readonly platform: Platform;
-  /** Called with every line of its log. */
+  /** Called with each line of the node's log. */
   onLog(id: number, line: string): void;
 }
 
@@ -83,13 +83,13 @@ export class KeptNode {
     throw new Error([`node ${this.id} failed to start: it ${why}`, ...this.#log].join("\n"));
   }
 
-  /** Stops it cleanly; kills it after a timeout. */
+  /** Stops the node gracefully, and kills it after a timeout. */
   async stop(): Promise<void> {
     this.isReady = false;
     await this.#supervisor?.stop();
   }
 
-  /** Kills its process. */
+  /** Kills the node's process. */
   async kill(): Promise<void> {
     this.isReady = false;
     await this.#supervisor?.kill();

@@ -6,22 +6,22 @@ import type { DemoOptions } from "./command.ts";
 const HOST = "127.0.0.1";
 /** The first port to try for clients. */
 const FIRST_PORT = 9092;
-/** More voters than these only make the quorum slower. */
+/** Upper limit of voters in the controller quorum. More voters would only make the quorum slower. */
 const MAX_VOTERS = 3;
 
 /** The settings of a node process, as JSON in an environment variable. */
 export interface DemoNodeSettings {
   readonly id: number;
-  /** Configs under Kafka's names. */
+  /** The node's broker configs, by their Kafka names. */
   readonly configs: Readonly<Record<string, string>>;
-  /** Where other nodes reach it. */
+  /** The ports on which other nodes connect to this node. */
   readonly peerPorts: readonly number[];
 }
 
 /** The variable in which a node finds its settings. */
 export const SETTINGS_VARIABLE = "SLUICE_DEMO_NODE";
 
-/** A node of the demo cluster as it is planned. */
+/** The settings and addresses of a demo node, chosen before it starts. */
 export interface PlannedNode {
   readonly settings: DemoNodeSettings;
   readonly client: Address;
@@ -29,8 +29,8 @@ export interface PlannedNode {
 }
 
 /**
- * Configs for the demo cluster. It detects failures within seconds, so that their effects are visible, and replicates
- * all data to all brokers.
+ * Returns the configs that all demo nodes share. Failures are detected within seconds, so that their effects are
+ * visible. Data is replicated to up to three brokers.
  */
 function clusterConfigs(brokers: number): Record<string, string> {
   const replicas = String(Math.min(brokers, 3));
@@ -71,7 +71,7 @@ function isFree(network: Network, port: number): boolean {
   }
 }
 
-/** The nodes of a cluster with their data below `directory`. */
+/** Chooses the ports and configs of all demo nodes. Their data directories are below `directory`. */
 export function planNodes(
   { brokers, idle }: Pick<DemoOptions, "brokers" | "idle">,
   directory: string,

@@ -14,7 +14,7 @@ import { type DemoNodeSettings, planNodes, SETTINGS_VARIABLE } from "./node_sett
 import { REVENUE } from "./sample_program.ts";
 import { Traffic } from "./traffic.ts";
 
-/** How long open responses may continue at the end, in milliseconds. */
+/** How long open HTTP responses may continue during shutdown, in milliseconds. */
 const HTTP_GRACE_MS = 200;
 const USUAL_HTTP: Address = { host: "127.0.0.1", port: 8080 };
 
@@ -108,7 +108,7 @@ class Demo {
     }
   }
 
-  /** The data are deleted anyway, so a graceful stop is not needed. */
+  /** Kills all nodes. A graceful stop is not needed, because their data is deleted anyway. */
   async end(): Promise<void> {
     this.#traffic?.stop();
     await Promise.all([...this.#nodes.map((node) => node.kill()), this.#stopFront(HTTP_GRACE_MS)]);

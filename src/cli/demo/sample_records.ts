@@ -66,7 +66,7 @@ const makers: Readonly<Record<SampleTopic, (random: Random, nowMs: number) => Sa
   },
 };
 
-/** A record for a topic. */
+/** Generates a random sample record for a topic. */
 export function sampleRecord(topic: SampleTopic, random: Random, nowMs: number): SampleRecord {
   return makers[topic](random, nowMs);
 }

@@ -1,7 +1,7 @@
 /**
- * A network that can be disconnected, for the failure laboratory: then nothing passes in either direction, as if a
- * switch had failed. Connections stay open and wait, as with TCP; new ones are not established. Listeners for clients
- * are not affected, so that users can see the responses of a disconnected node.
+ * A network that the demo can disconnect to simulate a failed switch: nothing passes in either direction. Existing
+ * connections stay open and wait, as with TCP; new connections are not established. Listeners for clients are not
+ * affected, so that users can see the responses of a disconnected node.
  */
 
 import {
@@ -23,7 +23,7 @@ export class SeverableNetwork implements Network {
   readonly #inner: Network;
   readonly #timers: Timers;
   readonly #peerPorts: ReadonlySet<number>;
-  /** Resolved once traffic may pass again; null while it passes. */
+  /** Resolves when the network is reconnected; null while it is connected. */
   #cut: PromiseWithResolvers<void> | null = null;
 
   /** `peerPorts` are the ports where other nodes connect. */
@@ -72,7 +72,7 @@ export class SeverableNetwork implements Network {
     while (this.#cut !== null) await this.#cut.promise;
   }
 
-  /** A connection whose data wait while the network is disconnected. */
+  /** Wraps a connection so that its reads and writes wait while the network is disconnected. */
   #gated(inner: Connection): Connection {
     const closed = Promise.withResolvers<void>();
     const isCut = () => this.#cut !== null;
@@ -87,8 +87,8 @@ export class SeverableNetwork implements Network {
         if (isCut()) await passes();
         return length;
       },
-      // Starts the write immediately if possible. So the data is already written if the caller closes the connection
-      // right afterwards.
+      // Writes without any delay while the network is connected, because the caller may close the connection right
+      // after this call.
       async write(bytes) {
         if (isCut()) await passes();
         await inner.write(bytes);

@@ -15,7 +15,7 @@ import { deploySampleProgram, REVENUE } from "./sample_program.ts";
 import { sampleRecord, type SampleTopic, sampleTopics } from "./sample_records.ts";
 
 const TICK_MS = 250;
-/** The traffic rises and falls over this time, in milliseconds. */
+/** The period of the wave in which the traffic rises and falls, in milliseconds. */
 const WAVE_MS = 60_000;
 const RETRY_MS = 1_000;
 

@@ -16,7 +16,10 @@ export async function brokerFindings(cluster: Cluster, { brokers }: ClusterOverv
   return [...addresses, await clocks(cluster, alive)];
 }
 
-/** Clients connect to the advertised addresses: the most common problem with containers and forwarded ports. */
+/**
+ * Checks that a broker responds at its advertised address. A wrong advertised address is the most common problem with
+ * containers and forwarded ports.
+ */
 async function addressOf(
   cluster: Cluster,
   { id, host, port, state }: BrokerOverview,
@@ -51,7 +54,10 @@ async function addressOf(
   }
 }
 
-/** Records expire by the clocks of brokers and producers. */
+/**
+ * Compares each broker's clock with this machine's clock, because time-based retention depends on the clocks of brokers
+ * and producers.
+ */
 async function clocks(cluster: Cluster, brokers: readonly BrokerOverview[]): Promise<Finding> {
   const check = "clock";
   const told = await Promise.all(

@@ -1,4 +1,7 @@
-/** The checks, one function for each kind of problem. A check that gets no response never reports success. */
+/**
+ * The checks of `sluice doctor`, one function for each kind of problem. A check that gets no response never reports
+ * success.
+ */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
 import { damagedReplicas } from "../../client/admin/losses.ts";
@@ -14,11 +17,11 @@ import type { Finding } from "./finding.ts";
 import { listPrograms } from "../../admin/programs.ts";
 import { messageOf } from "../../core/errors.ts";
 
-/** Below this share of free space a disk is called full. */
+/** A disk is reported as a problem when less than this fraction of it is free. */
 const FREE_SHARE = 0.1;
 /** How long a voter may go without a fetch. A healthy voter fetches at least twice a second. */
 const SILENT_VOTER_MS = 5_000;
-/** How many records a voter may lack. */
+/** How many records a voter may lag behind the leader before it is reported. */
 const MAX_LAG = 1_000;
 /** The minimum open-file limit. A node with a few hundred partitions and as many clients already needs more. */
 const MIN_OPEN_FILES = 4_096;
@@ -55,7 +58,8 @@ function controllers({ quorum }: ClusterOverview): Finding[] {
   const voters = quorum.replicas.filter(({ isVoter }) => isVoter);
   const leader = voters.find(({ id }) => id === quorum.leaderId);
   const followers = voters.filter(({ id }) => id !== quorum.leaderId);
-  // Both times come from the leader's clock.
+  // Uses the leader's own timestamp as the current time, because the fetch times of the followers also come from the
+  // leader's clock.
   const nowMs = leader?.lastCaughtUpMs ?? -1;
   const silent = followers.filter(({ lastFetchMs }) => nowMs - lastFetchMs > SILENT_VOTER_MS);
   const behind = followers.filter((one) => one.lag > MAX_LAG && !silent.includes(one));
@@ -111,7 +115,7 @@ async function leaderless(cluster: Cluster, { totals }: ClusterOverview): Promis
   return found.slice(0, MAX_NAMED_PARTITIONS);
 }
 
-/** One finding for each range of offsets that a replica lacks. */
+/** Returns one finding for each range of offsets that a replica is missing. */
 function records(dirs: readonly LogDirDescription[]): Finding[] {
   return damagedReplicas(dirs).flatMap(({ topic, partition, brokerId, storage }) =>
     storage!.damage.map(({ startOffset: from, endOffset: to, isLost }): Finding => {
@@ -178,7 +182,7 @@ function strays(dirs: readonly LogDirDescription[]): Finding[] {
   });
 }
 
-/** No findings unless a partition has remote storage. */
+/** Checks the uploads to remote storage. Returns no findings if no partition uses remote storage. */
 function remoteStorage(dirs: readonly LogDirDescription[]): Finding[] {
   const check = "remote storage";
   const tiered = dirs.flatMap(({ replicas }) => replicas).filter(({ remote }) => remote !== null);

@@ -41,8 +41,8 @@ async function printFindings(findings: readonly Finding[], context: CliContext):
 }
 
 /**
- * Collects information for support. Brokers return no secrets, and the values of configs that they mark as sensitive
- * are omitted.
+ * Collects the content of the support report. It omits the values of configs that brokers mark as sensitive, so it
+ * contains no secrets.
  */
 async function bundleOf(cluster: Cluster, overview: ClusterOverview, findings: readonly Finding[]) {
   const known = (configs: readonly ConfigEntry[]) =>

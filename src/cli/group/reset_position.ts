@@ -4,10 +4,10 @@ import { UsageError } from "../../core/errors.ts";
 import { valueOf } from "../shared/values/options.ts";
 import { parsePosition, type RelativePosition } from "../shared/values/position.ts";
 
-/** A position, or a number of records from the committed offset. */
+/** An ordinary position, or a shift by a number of records relative to the committed offset. */
 export type ResetPosition = RelativePosition | { readonly at: "shift"; readonly by: number };
 
-/** `shift:N`, `shift:-N`, or any position. */
+/** Parses `shift:N`, `shift:-N`, or an ordinary position such as `start`. */
 export function parseResetPosition(text: string): ResetPosition {
   if (!text.startsWith("shift:")) return parsePosition(text);
   const by = /^shift:([+-]?\d{1,19})$/.exec(text)?.[1];

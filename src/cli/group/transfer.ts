@@ -1,4 +1,4 @@
-/** `sluice group export`, `import` and `clone`: they copy the positions of groups. */
+/** `sluice group export`, `import` and `clone`: the commands that copy the committed offsets of groups. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";

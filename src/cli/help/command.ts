@@ -7,7 +7,7 @@ import { type Group, route } from "../command_tree.ts";
 import { argument, message, multiple, string } from "../shared/values/options.ts";
 import { commandLike } from "../other_tools.ts";
 
-/** The help command: it describes the commands below `root` and prints their pages. */
+/** Creates the `help` command, which explains the commands below `root` and prints the pages of the manual. */
 export function helpCommand(root: Group): Command {
   return defineCommand({
     options: { words: multiple(argument(string({ metavar: "PAGE|COMMAND" }))) },

@@ -6,7 +6,7 @@ import { type ArgumentDocs, docsOf, type OptionDocs, plainText } from "../shared
 import type { Style } from "../shared/terminal/style.ts";
 import { lineOf, plainWords, wrapped } from "./wrap.ts";
 
-/** Where descriptions begin; longer terms stand on a line of their own. */
+/** The column at which option descriptions begin. An option that is too long for it gets a line of its own. */
 const TERM_WIDTH = 28;
 
 const helpOption: OptionDocs = {
@@ -19,12 +19,12 @@ const helpOption: OptionDocs = {
 };
 
 export interface PageOptions {
-  /** In characters. */
+  /** The width of the page, in characters. */
   readonly width: number;
   readonly style: Style;
 }
 
-/** The page of a command. */
+/** Formats the help page of a command. */
 export function commandHelp(name: string, command: Command, { width, style }: PageOptions): string {
   const docs = docsOf(command);
   const usage = [

@@ -21,7 +21,10 @@ export async function printPage(page: ManualPage, context: CliContext): Promise<
   await print(context, text);
 }
 
-/** Headings are indented less than all other text, so that they stand out even without bold letters. */
+/**
+ * Formats a page of the manual as text. Headings are indented less than other text, so that they stand out even without
+ * bold type.
+ */
 export function pageText(blocks: readonly Block[], { width, style }: PageOptions): string {
   const inner = { width: width - INDENT.length, style };
   const parts = blocks.map((block) =>
@@ -58,7 +61,7 @@ function linesOf(block: Block, options: PageOptions): string[] {
   }
 }
 
-/** In an item with several blocks, the blocks are surrounded by empty lines. */
+/** Formats one list item. If the item has several blocks, an empty line follows each block. */
 function itemLines(item: readonly Block[], mark: string, { width, style }: PageOptions): string[] {
   const inner = { width: width - mark.length, style };
   const lines = item.flatMap((block) => [...linesOf(block, inner), ...item.length > 1 ? [""] : []]);
@@ -69,7 +72,7 @@ function itemLines(item: readonly Block[], mark: string, { width, style }: PageO
 function wordsOf(text: Text, style: Style): Word[] {
   const hasStyles = style.bold("x") !== "x";
   const words: Word[] = [];
-  // Adjacent spans are joined: only a space between them ends a word.
+  // True if the previous span did not end with a space, so that the next span continues its last word.
   let isOpen = false;
   for (const span of text) {
     const shown = span.kind === "code" && !hasStyles ? `\`${span.text}\`` : shownText(span);
@@ -88,7 +91,10 @@ function wordsOf(text: Text, style: Style): Word[] {
   return words;
 }
 
-/** A link to another page becomes the command that shows it. */
+/**
+ * Returns the text to show for a span. For a link to another page, it appends the `sluice help` command that prints
+ * that page.
+ */
 function shownText(span: Span): string {
   if (span.kind !== "link") return span.text;
   const page = pageLinked(span.target);

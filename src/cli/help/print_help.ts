@@ -5,7 +5,7 @@ import { type CliContext, print } from "../context.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { commandHelp, groupHelp, type PageOptions } from "./command_help.ts";
 
-/** Explains the command that `context` names, on standard output unless `printer` writes elsewhere. */
+/** Prints the help page of a command or group. It goes to standard output unless another `printer` is given. */
 export async function printHelp(target: Leaf | Group, context: CliContext, printer = print): Promise<void> {
   const options = pageOptions(context);
   const text = "load" in target
@@ -14,7 +14,10 @@ export async function printHelp(target: Leaf | Group, context: CliContext, print
   await printer(context, text);
 }
 
-/** Lines beyond a hundred characters are hard to read. */
+/**
+ * Returns the width and style for help pages. The width is at most 100 characters, because longer lines are hard to
+ * read.
+ */
 export function pageOptions({ process }: CliContext): PageOptions {
   return { width: Math.min(process.stdout.columns() ?? 80, 100), style: styleFor(process.stdout, process) };
 }

@@ -1,4 +1,4 @@
-/** Tables of the manual, as wide as a terminal. */
+/** Lays out the tables of the manual so that they fit the width of the terminal. */
 
 import { sum } from "../../core/collections/lists.ts";
 import type { PageOptions } from "./command_help.ts";
@@ -13,7 +13,7 @@ export interface WordTable {
 
 const GAP = "  ";
 const INDENT = "    ";
-/** A narrower column breaks texts into too many lines. */
+/** The minimum width to which a column is shrunk. A narrower column would wrap its text into too many lines. */
 const MIN_WIDTH = 20;
 
 /** Lays out a table in columns. If the terminal is too narrow, each row becomes a paragraph instead. */
@@ -65,8 +65,8 @@ function rowLines(row: readonly Cell[], widths: readonly number[]): string[] {
 }
 
 /**
- * Prints the first cell on its own line, and the other cells below it with their headers; the cell of the widest column
- * is last.
+ * Formats a table row as a paragraph. The first cell is its title, and the other cells follow as "header: text". The
+ * cell of the widest column comes last.
  */
 function rowParagraph(
   { heads, row, widest }: { heads: readonly Cell[]; row: readonly Cell[]; widest: number },

@@ -1,4 +1,4 @@
-/** `sluice produce`: its flags. */
+/** The flags of `sluice produce`. */
 
 import { parseDuration } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -29,7 +29,10 @@ const separator = valueOf("TEXT", (text) => {
   throw new UsageError('the separator is empty; expected at least one character, such as "\\t" or ":"');
 });
 
-/** A number alone is refused, because it is easily meant as seconds. */
+/**
+ * Parses the value of --delay. A unit is required, because a user may mean a bare number as seconds rather than
+ * milliseconds.
+ */
 const delay = valueOf("DURATION", (text) => {
   const ms = parseDuration(text);
   if (ms !== null) return ms;

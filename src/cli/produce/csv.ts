@@ -19,11 +19,11 @@ import type { ProduceOptions } from "./command.ts";
 
 type CsvOptions = Pick<ProduceOptions, "keyColumn" | "jsonColumns" | "delimiter">;
 
-/** Stands for the header and for empty rows, which are counted and not sent. */
+/** A placeholder for the header row and for empty rows. They count for row numbers, but are not sent. */
 const NO_RECORD = new Uint8Array(0);
 const DELIMITERS = [",", ";", "\t"];
 const QUOTE_ADVICE = 'put the whole cell in quotes, and write each quote in it as ""';
-/** The reasons for the parser's error codes. */
+/** Maps the CSV parser's error codes to messages for the user. */
 const REASONS: Readonly<Record<string, string>> = {
   INVALID_OPENING_QUOTE: `a cell has a quote but does not begin with one; ${QUOTE_ADVICE}`,
   CSV_INVALID_CLOSING_QUOTE: `a cell continues after its closing quote; ${QUOTE_ADVICE}`,
@@ -41,7 +41,10 @@ export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: numb
   return generatedLines("row", recordsOf(rowsOf(source, options, maxBytes), options));
 }
 
-/** If an error makes the rest of the input unreadable, the error is yielded as the last line. */
+/**
+ * Converts batches of CSV rows to JSON lines. If an error makes the rest of the input unreadable, that error is yielded
+ * as the last line.
+ */
 async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
   let names: readonly string[] | null = null;
   const lines: Line[] = [];
@@ -64,7 +67,10 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
   }
 }
 
-/** The rows of each chunk. Throws after the last row that can be read. */
+/**
+ * Parses the input and yields the rows of each chunk. On a parse error, it first yields the valid rows before the
+ * error, then throws.
+ */
 async function* rowsOf(
   source: ByteSource,
   options: CsvOptions,
@@ -91,7 +97,7 @@ async function* rowsOf(
   if (error) throw error;
 }
 
-/** The text in pieces; the first piece contains the whole header line. */
+/** Decodes the input and yields its text in pieces. The first piece contains the whole header line. */
 async function* textsOf(source: ByteSource, maxBytes: number): AsyncGenerator<string> {
   const [strict, lenient] = [new TextDecoder("utf-8", { fatal: true }), new TextDecoder()];
   let text = "";
@@ -101,7 +107,8 @@ async function* textsOf(source: ByteSource, maxBytes: number): AsyncGenerator<st
     try {
       text += strict.decode(chunk, options);
     } catch {
-      // The earlier rows are valid. The parser looks ahead, so it needs padding to finish the last of them.
+      // Yields the valid text before the invalid byte. The padding is needed because the parser looks ahead before it
+      // completes the last valid row.
       yield `${text}${piece.slice(0, piece.indexOf("\uFFFD"))}????????`;
       throw new UsageError("the input is neither UTF-8 nor UTF-16; save it as UTF-8");
     }

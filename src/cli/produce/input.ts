@@ -18,8 +18,8 @@ import type { ProduceOptions } from "./command.ts";
 import { templateLines } from "./template.ts";
 
 /**
- * Returns the lines that flags provide, in which case no input is read. Returns null without such flags. Throws
- * {@link UsageError}.
+ * Returns the lines that --value or --template provide. Returns null if neither flag is given, so that input must be
+ * read. Throws {@link UsageError}.
  */
 export function givenLines(
   { values, template, count = 1, rate }: ProduceOptions,
@@ -31,7 +31,7 @@ export function givenLines(
     : generatedLines("value", [values.map((one) => encodeUtf8(one))].values());
 }
 
-/** The lines of a file or of standard input. */
+/** Returns the lines of a file or of standard input, read in the format that the options select. */
 export async function readLines(
   source: ByteSource,
   options: ProduceOptions,
@@ -56,8 +56,8 @@ const RETURN = 13;
 const BINARY = /[\x00-\x08\x0e-\x1f]/;
 
 /**
- * Rejects text whose lines end with CR alone, because it is ambiguous: it may be many records, or a single record such
- * as an HL7 message.
+ * Splits text input into lines. Rejects text whose lines end with CR alone, because it is ambiguous: it may be many
+ * records, or a single record such as an HL7 message.
  */
 function textLines(source: ByteSource, maxBytes: number): Lines {
   let [hasNewline, hasReturn] = [false, false];

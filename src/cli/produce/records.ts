@@ -39,7 +39,7 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
   const orNull = nullFor(format.nullMarker);
   const keyOf = bytesMaker(orNull, schemas.key);
   const valueOf = bytesMaker(orNull, schemas.value);
-  // Rows of CSV arrive as JSON.
+  // CSV is handled as JSON here, because its rows have already been converted to JSON.
   if (format.format !== "line") {
     return (line) => {
       const text = textOf(line);
@@ -79,7 +79,10 @@ function isBlank(line: Uint8Array): boolean {
   return line.every((byte) => byte === SPACE || byte === TAB);
 }
 
-/** Converts a part of a line to the bytes to send. */
+/**
+ * Returns a function that converts the key or value part of a line to bytes, to null, or to JSON that a schema will
+ * encode.
+ */
 function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema: boolean) {
   if (!hasSchema) return orNull;
   return (bytes: Uint8Array) => {

@@ -23,38 +23,44 @@ import { type RecordMaker, recordMaker } from "./records.ts";
 import type { RecordWriter } from "./schemas.ts";
 import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
 
-/** Larger than the library's default, because a tool in a pipe needs throughput, not latency. */
+/**
+ * The producer's batch size. It is larger than the client library's default, because a tool in a pipe needs throughput
+ * more than low latency.
+ */
 const BATCH_BYTES = 131_072;
-/** The longest line when the topic's limit is unknown. */
+/** The maximum record size to assume when the topic's `max.message.bytes` is unknown. */
 const MAX_RECORD_BYTES = 1_048_576;
 /**
- * The maximum ratio between the size of a JSON line and the size of its record. The line is longer because it uses
- * `\u0001` for a byte, or base64, and contains the field names of a value that has a schema.
+ * How many times larger than its record a JSON line may be. JSON is larger because it writes bytes as `\u0001` or
+ * base64, and includes field names that a schema encoding omits.
  */
 const JSON_GROWTH = 16;
-/** How long a stopped command waits for the records that it has sent, in milliseconds. */
+/** How long an interrupted command waits for the acknowledgement of records already sent, in milliseconds. */
 const GRACE_MS = 3_000;
 const LINGER_MS = 5;
 /**
- * The reason for a delay is printed after a batch has been rejected this many times. A normal leader change takes fewer
- * attempts.
+ * After a batch has been rejected this many times, a warning with the reason is printed. A normal leader change takes
+ * fewer attempts.
  */
 const TOLD_AFTER_ATTEMPTS = 5;
-/** How many lines are sent in a turn of the event loop. */
+/** How many lines are sent before yielding to the event loop. */
 const LINES_PER_TURN = 5_000;
 /** How many failures are listed individually. */
 const MAX_LISTED_FAILURES = 5;
 
-/** The results so far. */
+/** Counts the records that were stored, have failed or are still in flight. */
 class Tally {
-  /** Records without a result yet. */
+  /** The number of records that were sent and have no result yet. */
   underWay = 0;
   stored = 0;
   failed = 0;
   bytes = 0;
-  /** Whether the transaction was aborted, so that no record counts. */
+  /** Whether the transaction was aborted, so that none of its records is committed. */
   isAborted = false;
-  /** Why the rest of the input was not read; the number of its records is unknown. */
+  /**
+   * The error that made the rest of the input unreadable, or null. The records in that rest are not counted, because
+   * their number is unknown.
+   */
   unread: string | null = null;
   /** Whether the user was informed that brokers are temporarily rejecting records. */
   isRetryTold = false;
@@ -133,7 +139,7 @@ interface Sending {
   readonly tally: Tally;
 }
 
-/** Sends every line; resolves with whether the user stopped the command. */
+/** Sends all lines. Resolves with true if the user interrupted the command. */
 async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<boolean> {
   const { cluster, options, context } = sending;
   const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
@@ -143,7 +149,7 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
     : null;
   const interrupts = listenForInterrupts(context);
   try {
-    // A missing topic is reported before the first line is read.
+    // Looks up the topic first, so that a missing topic is reported before any input is read.
     await interrupts.orAsked(cluster.topic(options.topic, { allowAutoCreate: true }));
     const maxRecordBytes = await interrupts.orAsked(maxBytesOf(options.topic, cluster));
     if (maxRecordBytes === undefined) {
@@ -169,12 +175,12 @@ async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<bo
   }
 }
 
-/** The source of the records, until the user stops the command. */
+/** The input lines, and the helpers that turn them into records and detect an interrupt. */
 interface Input {
   readonly lines: Lines;
   readonly maxLineBytes: number;
   readonly make: RecordMaker;
-  /** Null without schemas. */
+  /** Encodes keys and values with their schemas; null if no schema is used. */
   readonly writer: RecordWriter | null;
   readonly interrupts: Interrupts;
 }
@@ -221,14 +227,17 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
   }
 }
 
-/** The maximum record size of a topic, if the cluster reports it. */
+/** Returns the topic's `max.message.bytes`, or a default if the cluster does not report it. */
 async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
   const config = "max.message.bytes";
   const values = await topicConfigValues(cluster, [topic], config).catch(() => new Map<string, string>());
   return Number(values.get(topic) ?? MAX_RECORD_BYTES);
 }
 
-/** Retention does not wait for due times. A user who may not read the topic's configs gets no warning. */
+/**
+ * Warns if retention may delete the records before their --delay has passed. There is no warning if the user may not
+ * read the topic's configs.
+ */
 async function warnOfRetention({ topic, delayMs }: ProduceOptions, cluster: Cluster): Promise<void> {
   if (delayMs === undefined) return;
   const valueOf = async (config: string) => (await topicConfigValues(cluster, [topic], config)).get(topic);
@@ -253,7 +262,7 @@ async function feed(
     const timed = delayMs === undefined ? record : dueAt(record, clock.wallMs() + delayMs);
     return producer.send(topic, placed(timed, options, cluster));
   };
-  /** Lines that are encoded together, by their numbers. */
+  /** Records that wait to be encoded with a schema in one batch, by line number. */
   const drafts = new Map<number, Draft>();
   const sendDrafts = async () => {
     const numbers = [...drafts.keys()];
@@ -300,12 +309,16 @@ async function feed(
       if (taken !== undefined) await interrupts.orAsked(taken);
       if (number % LINES_PER_TURN === 0) await timers.yield();
     }
-    // Sends the drafts now. They hold views of the lines, and the next read overwrites those.
+    // Sends the pending drafts before the next read, because they point into the read buffer, which that read
+    // overwrites.
     if (drafts.size > 0) await sendDrafts();
   }
 }
 
-/** Records may be copied to a topic with fewer partitions; the key then determines the partition. */
+/**
+ * Drops a record's own partition number if the topic has no such partition, so that the key selects one. This happens
+ * when records are copied to a topic with fewer partitions.
+ */
 function placed(
   record: ProducerRecord,
   { topic, partition }: ProduceOptions,

@@ -16,7 +16,7 @@ import { type Draft, JsonPart } from "../shared/records/json_record.ts";
 
 const PARTY = "produce";
 
-/** The schemas of one command. */
+/** Encodes keys and values with the schemas of one `sluice produce` command. */
 export class RecordWriter {
   readonly #options: ProduceOptions;
   readonly #context: CliContext;
@@ -50,8 +50,8 @@ export class RecordWriter {
   }
 
   /**
-   * Warns if readers may find another schema. This can happen because a record contains its schema's id but not the
-   * context.
+   * Warns if consumers would resolve the schema id to a different schema. This is possible because a record contains
+   * the schema id, but not the registry context of that id.
    */
   async #warnOfOtherSchema(subject: string, { id, schema }: Writer, part: RecordPart): Promise<void> {
     const { topic } = this.#options;
@@ -64,14 +64,17 @@ export class RecordWriter {
     );
   }
 
-  /** Registers the schema in a file. If the subject already has this schema, it keeps its id. */
+  /**
+   * Reads a schema from a file and registers it, unless --no-register is given. If the subject already has this schema,
+   * the schema keeps its id.
+   */
   async #registered(file: string, part: RecordPart): Promise<Writer> {
     const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);
     if (this.#options.unregistered) return { id: null, schema };
     return { id: await this.#schemas.register(`${this.#options.topic}-${part}`, body), schema };
   }
 
-  /** For each draft, its record or the reason why it does not match the schema. */
+  /** Encodes the drafts. Returns for each draft either its record, or the reason why it does not match the schema. */
   async write(drafts: readonly Draft[]): Promise<(ProducerRecord | string)[]> {
     const [keys, values] = [await this.#encode(drafts, "key"), await this.#encode(drafts, "value")];
     const hint = this.#options.format === "csv"

@@ -53,7 +53,7 @@ function placeholder(text: string, { clock, random }: Services): Part {
   );
 }
 
-/** A UUID of version 4 in its usual form. */
+/** Formats 16 random bytes as a version 4 UUID. */
 function uuidOf(bytes: Uint8Array): string {
   bytes[6] = 0x40 | bytes[6]! & 0x0f;
   bytes[8] = 0x80 | bytes[8]! & 0x3f;

@@ -5,7 +5,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import type { Random } from "../../platform/platform.ts";
 
-/** The default maximum of brokers, in milliseconds. */
+/** The transaction timeout in milliseconds. It equals the brokers' default `transaction.max.timeout.ms`. */
 const TIMEOUT_MS = 900_000;
 
 /** Starts a transaction with an unused id. */
@@ -21,7 +21,7 @@ export async function endTransaction(transaction: Transaction, isWhole: boolean)
   await transaction.abort().catch(() => {});
 }
 
-/** Settles as `work` does; if `work` fails, its transaction is aborted first. */
+/** Waits for `work`. If it fails, aborts the transaction and rethrows the error. */
 export async function orAbort(transaction: Transaction | undefined, work: Promise<void>): Promise<void> {
   try {
     await work;

@@ -4,7 +4,7 @@ import { UsageError } from "../../core/errors.ts";
 import type { ValuesOf } from "../command.ts";
 import { message, option, optional, string } from "../shared/values/options.ts";
 
-/** The entity of a quota: a user, a client id, or both. */
+/** The flags that select the entity of a quota: a user, a client id, both, or an IP address. */
 export const entityFlags = {
   subject: optional(option("--for", string({ metavar: "USER" }), {
     description: message`For a user; "*" is the default for all users.`,
@@ -25,7 +25,7 @@ export function entityOf({ subject, clientId, ip }: EntityOptions) {
   return { user: subject, clientId, ip };
 }
 
-/** Like {@link entityOf}, for commands that need an entity. */
+/** Like {@link entityOf}, but throws if the options name no entity. */
 export function neededEntity(options: EntityOptions) {
   if ((options.subject ?? options.clientId ?? options.ip) === undefined) {
     throw new UsageError("expected --for, --client-id or --ip");

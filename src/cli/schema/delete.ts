@@ -7,7 +7,7 @@ import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import { subject, version, versionsPath } from "../shared/schemas/schemas.ts";
 
-/** The subject or version is deleted, but not permanently. */
+/** The registry's error codes for a subject or version that is already soft-deleted. */
 const DELETED_ALREADY: readonly number[] = [40404, 40406];
 
 export const deleteCommand = defineCommand({

@@ -14,7 +14,7 @@ import {
 } from "../../registry/fence/messages.ts";
 import { parserOf } from "../../schemas/parse.ts";
 
-/** Does jobs until its input ends. */
+/** Runs schema jobs from standard input until that input ends. */
 export async function runHelper(process: Process): Promise<void> {
   const [maxBusyMs, allowedBytes] = process.args.slice(1).map(Number) as [number, number];
   const { place, residentBytes, baseBytes } = await watchJobs({ maxBusyMs, allowedBytes }, LIMIT_MARK);

@@ -9,7 +9,7 @@ import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import { bodyOf, schemaFlags, versionsPath } from "../shared/schemas/schemas.ts";
 
-/** The subject does not exist, so there is no schema to check compatibility with. */
+/** The registry's error code for an unknown subject. Any schema is compatible with such a subject. */
 const NO_SUBJECT = 40401;
 
 export const registerCommand = defineCommand({

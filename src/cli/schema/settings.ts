@@ -1,4 +1,7 @@
-/** `sluice schema compatibility` and `sluice schema mode`: the rules of a subject, or of the whole registry. */
+/**
+ * `sluice schema compatibility` and `sluice schema mode`: show or change these settings for a subject or for the whole
+ * registry.
+ */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -10,7 +13,7 @@ import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 
-/** Nothing was set. */
+/** The registry's error code when the setting to remove does not exist. */
 const NOT_SET = 40401;
 
 const subject = optional(argument(string({ metavar: "SUBJECT" })));
@@ -78,7 +81,7 @@ interface Setting extends RegistryOptions {
   readonly query?: string;
 }
 
-/** `field` is the response field that contains the value. */
+/** Prints, sets or removes a compatibility level or a mode. `field` is the response field that contains the value. */
 async function showOrChange(
   route: "config" | "mode",
   field: string,

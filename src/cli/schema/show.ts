@@ -39,7 +39,9 @@ export const showCommand = defineCommand({
   },
 });
 
-/** Schemas in JSON are stored in one line. */
+/**
+ * Returns the text of a schema for printing. JSON schemas are indented, because the registry stores them on one line.
+ */
 function readable({ schema = "", schemaType }: Partial<SchemaEntry>): string {
   const text = schemaType === "PROTOBUF" ? schema : printExact(parseExact(schema), 2);
   return text.endsWith("\n") ? text : `${text}\n`;

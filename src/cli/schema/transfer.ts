@@ -58,7 +58,7 @@ export const importCommand = defineCommand({
         await registry.ask("POST", versionsPath(subject), schema);
       }
     } catch (error) {
-      // Ignores an error here, because the original error explains why the import ended.
+      // Ignores a failure to restore the modes, so that the user sees the original error of the import.
       await restoreModes(registry, modes).catch(() => {});
       throw error;
     }
@@ -90,8 +90,8 @@ function referencesFirst(entries: readonly SchemaEntry[]): Iterable<SchemaEntry>
 }
 
 /**
- * The subject may already have versions, but only if all of them are in `entries`. This is the case after an
- * interrupted import.
+ * Sets a subject to IMPORT mode. If the subject already has versions, the mode is forced, but only if all of them are
+ * in `entries`, as after an interrupted import.
  */
 async function allowImport(
   registry: RegistryClient,
@@ -114,7 +114,7 @@ async function allowImport(
   }
 }
 
-/** Tries each subject, and throws the first error. */
+/** Restores the previous mode of each subject. Continues after a failure, and throws the first error at the end. */
 async function restoreModes(
   registry: RegistryClient,
   modes: ReadonlyMap<string, string | null>,
@@ -133,7 +133,7 @@ function modePath(subject: string): string {
   return `/mode/${encodeURIComponent(subject)}`;
 }
 
-/** The mode of a subject; null when it inherits one. */
+/** Returns the subject's own mode; null if the subject inherits its mode. */
 async function modeOf(registry: RegistryClient, subject: string): Promise<string | null> {
   try {
     const { mode } = await registry.ask("GET", modePath(subject)) as { readonly mode: string };

@@ -5,7 +5,7 @@ import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { UsageError } from "../../core/errors.ts";
 import { message, someArguments, string, valueOf } from "./values/options.ts";
 
-/** One group or more. */
+/** The positional arguments that name one or more groups. */
 export const groupNames = someArguments(
   string({ metavar: "GROUP" }),
   message`Expected the name of at least one group.`,
@@ -17,7 +17,7 @@ export interface ChosenTopic {
   readonly partitions: readonly number[];
 }
 
-/** `TOPIC`, `TOPIC:0` or `TOPIC:0,3-5`. */
+/** Parses a topic with optional partitions: `TOPIC`, `TOPIC:0` or `TOPIC:0,3-5`. */
 export function parseChosenTopic(text: string): ChosenTopic {
   const at = text.lastIndexOf(":");
   const topic = at < 0 ? text : text.slice(0, at);
@@ -37,7 +37,7 @@ export function parseChosenTopic(text: string): ChosenTopic {
 
 export const chosenTopic = valueOf("TOPIC[:P,...]", parseChosenTopic);
 
-/** Partitions in few characters: `orders:0-3,7 payments:1`. */
+/** Formats partitions compactly, such as `orders:0-3,7 payments:1`. */
 export function shortPartitions(assigned: TopicPartitions): string {
   const topics = [...assigned].sort(([a], [b]) => a < b ? -1 : 1);
   return topics.map(([topic, partitions]) => `${topic}:${ranges(partitions)}`).join(" ");
@@ -53,7 +53,7 @@ function ranges(numbers: readonly number[]): string {
   return found.map(([first, last]) => first === last ? `${first}` : `${first}-${last}`).join(",");
 }
 
-/** A shortened member id: the first part of the coordinator's UUID is enough. */
+/** Shortens a member id for display: keeps only the first 8 digits of the UUID at its end. */
 export function shortMemberId({ memberId }: Pick<GroupMember, "memberId">): string {
   return memberId.replace(/(-[0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/, "$1");
 }

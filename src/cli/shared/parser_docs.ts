@@ -6,9 +6,9 @@ import type { Usage, UsageTerm } from "@optique/core/usage";
 import type { Command } from "../command.ts";
 
 export interface OptionDocs {
-  /** Such as `-o` and `--output`. */
+  /** The names of the option, such as `-o` and `--output`. */
   readonly names: readonly string[];
-  /** The name of its value; undefined for an option without one. */
+  /** The placeholder for the option's value, such as FILE; undefined if the option takes no value. */
   readonly metavar: string | undefined;
   readonly description: string;
   /** The allowed values, if there are only a few. */
@@ -60,7 +60,7 @@ export function docsOf(command: Command): CommandDocs {
   return { arguments: found, sections: sections.filter((one) => one.options.length > 0) };
 }
 
-/** Collects the arguments of a usage, at any nesting depth. */
+/** Collects the positional arguments from a parser's usage tree, at any depth. */
 function argumentsIn(usage: Usage, isOptional = false, repeats = false): Omit<ArgumentDocs, "choices">[] {
   return usage.flatMap((term: UsageTerm) => {
     switch (term.type) {
@@ -77,8 +77,8 @@ function argumentsIn(usage: Usage, isOptional = false, repeats = false): Omit<Ar
 }
 
 /**
- * Collects the names of the options that are nested in terms of `type`: either the repeatable options or the optional
- * options.
+ * Returns the names of the repeatable options (`type` "multiple") or of the optional options (`type` "optional") in a
+ * usage tree.
  */
 function optionsBelow(type: "multiple" | "optional", usage: Usage, isBelow = false): Set<string> {
   const names = new Set<string>();

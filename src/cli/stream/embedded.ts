@@ -1,6 +1,6 @@
 /**
- * Runs a program for `start` of `sluice/stream`. The process belongs to the user's application, so this code handles no
- * signals and never exits.
+ * Implements `start` of `sluice/stream`, which runs a stream program inside the user's application. The process belongs
+ * to that application, so this code handles no signals and never exits.
  */
 
 import { Cluster } from "../../client/cluster.ts";
@@ -30,7 +30,7 @@ import { checkedApplicationId, type InstanceOptions, withInstance, withStreamCon
 const CONNECT_TIMEOUT_MS = 10_000;
 const QUERY_TIMEOUT_MS = 30_000;
 const DEFAULT_LIMIT = 1_000;
-/** How many connections for queries stay open. */
+/** Upper limit of idle clients in the pool for store queries. */
 const MAX_IDLE_CLIENTS = 8;
 
 function instanceOptionsOf(options: StartOptions): InstanceOptions {
@@ -204,7 +204,7 @@ class EmbeddedStream implements RunningStream {
     this.#emit("state", this.state = state);
   }
 
-  /** An error in a listener is not an error of the program. */
+  /** Calls the listeners of an event. An error in a listener is printed, but does not stop the stream program. */
   #emit<Name extends keyof StreamEvents>(event: Name, value: StreamEvents[Name]): void {
     const say = (text: string) =>
       void sayLine(this.#context, `${this.#applicationId}: ${text}`).catch(() => {});

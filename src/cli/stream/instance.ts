@@ -1,4 +1,7 @@
-/** Runs an instance of a program with the user's flags and configs: for `sluice stream run`, and for `start`. */
+/**
+ * Runs an instance of a stream program with the user's flags and configs. Used by `sluice stream run` and by `start` of
+ * `sluice/stream`.
+ */
 
 import { Cluster } from "../../client/cluster.ts";
 import { isStreamConfig, type StreamConfig, streamConfigOf } from "../../config/stream_config.ts";
@@ -20,7 +23,10 @@ import { registryOf } from "./schemas.ts";
 
 export type InstanceOptions = ProgramOptions & ConnectionOptions & { readonly stateDir: string | undefined };
 
-/** Throws {@link UsageError} for an invalid id; `how` names the way to choose another. */
+/**
+ * Validates an application id, and throws {@link UsageError} if it is invalid. `how` tells the user which option sets
+ * the id.
+ */
 export function checkedApplicationId(id: unknown, how: string): string {
   if (typeof id === "string" && isProgramName(id)) return id;
   throw new UsageError(
@@ -49,7 +55,7 @@ function withoutUndefined<T extends object>(fields: T): { [Name in keyof T]?: Ex
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
 }
 
-/** Flags override configs. */
+/** Merges the flags and the configs into stream options. Flags override configs. */
 function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<StreamOptions> {
   const deadLetterTopic = flags.deadLetterTopic ?? config["errors.dead.letter.queue.topic.name"];
   for (const topic of [deadLetterTopic, flags.lateTopic]) if (topic !== undefined) checkedTopic(topic);
@@ -90,8 +96,8 @@ function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<S
 }
 
 /**
- * Returns the state directory. If the stores are in memory, logs a warning and returns null. Throws if a directory that
- * the user has chosen cannot be used.
+ * Opens the state directory. If none is available, logs a warning and returns null, and the stores stay in memory.
+ * Throws instead if the user chose the unusable directory.
  */
 async function stateDirectoryOf(
   { applicationId }: Topology,
@@ -136,7 +142,7 @@ interface InstanceParts
   readonly logger?: Logger;
 }
 
-/** Connects, and passes an instance to `run`. Closes everything that it has opened when `run` has ended. */
+/** Connects to the cluster, creates a stream instance and passes it to `run`. Closes everything afterwards. */
 export async function withInstance<T>(
   { topology, options, config, logger: givenLogger, ...others }: InstanceParts,
   context: CliContext,

@@ -12,8 +12,8 @@ import { CommandError } from "../exit.ts";
 const LIBRARY = "sluice/stream";
 
 /**
- * Throws {@link UsageError} when the file is missing or its characters would be decoded wrongly; otherwise throws the
- * errors of `bundle`.
+ * Checks that the file exists and has a supported text encoding, or throws {@link UsageError}. Then calls `bundle`, and
+ * reports its errors as `CommandError`.
  */
 async function bundled<T>(
   file: string,
@@ -35,8 +35,8 @@ async function bundled<T>(
 }
 
 /**
- * The file and all its imports, bundled as one module for other machines. The module imports only the library and the
- * runtime.
+ * Bundles the file and its imports into one module that can run on other machines. The module imports only
+ * `sluice/stream` and built-in modules.
  */
 export async function programText(file: string, context: CliContext): Promise<string> {
   const options = { provided: LIBRARY, providedText: null };
@@ -44,8 +44,10 @@ export async function programText(file: string, context: CliContext): Promise<st
 }
 
 /**
- * Loads the declarations of a file. Throws `UsageError` if the file is missing or declares nothing, and `CommandError`
- * if its code fails. `code` is a file to import instead, such as one that contains the {@link programText}.
+ * Loads the streams that a file declares. Throws `UsageError` if the file is missing or declares nothing, and
+ * `CommandError` if its code fails.
+ *
+ * If `code` is given, that file is imported instead, for example one with the bundled {@link programText}.
  */
 export async function loadProgram(file: string, context: CliContext, code = file): Promise<Program> {
   const run = await bundled(
@@ -66,16 +68,13 @@ export async function loadProgram(file: string, context: CliContext, code = file
   throw new UsageError(`"${file}" declares no stream; expected a file that calls stream() of "${LIBRARY}"`);
 }
 
-/**
- * The error to throw for a failure outside of a record. An error from the user's file is explained with its location in
- * that file.
- */
+/** Adds the location in the user's code to an error that was thrown there. Returns other errors unchanged. */
 export function placed(error: unknown): unknown {
   const calls = error instanceof CommandError ? [] : callsIn(error);
   return calls.length === 0 ? error : new CommandError([messageOf(error).split("\n")[0]!, ...calls]);
 }
 
-/** The lines of a stack in files of the user, innermost first. */
+/** Returns up to three stack frames of an error that are in the user's files, innermost first. */
 export function callsIn(error: unknown): string[] {
   return userCalls(error instanceof Error ? error.stack ?? "" : "").slice(0, 3).map((call) => `  ${call}`);
 }

@@ -21,7 +21,7 @@ const DIGITS_AS_TEXT = /"-?\d{1,20}"/;
 export class PrintedValues {
   readonly #options: RegistryOptions;
   readonly #context: CliContext;
-  /** Null for schemas that could not be loaded. */
+  /** The cached schemas, by id or GUID; null for a schema that could not be loaded. */
   readonly #schemas = new Map<SchemaName, Schema | null>();
   #hasWarned = false;
 
@@ -77,8 +77,8 @@ export class PrintedValues {
 }
 
 /**
- * Checks that decoding yields the same JSON. It may not: another cluster has other schemas with the same ids, and a
- * user may have changed the JSON.
+ * Whether decoding the record's bytes yields the printed JSON. It may not, if the schema id came from another cluster
+ * or the user has edited the JSON.
  */
 function isDecodedAs(json: string, decode: () => string): boolean {
   try {

@@ -47,7 +47,8 @@ export const resetCommand = defineCommand({
           `Stop its instances first; "sluice stream pause ${id}" stops a deployed program.`,
         ]);
       }
-      // Delete the group first: the coordinator rejects the deletion when an instance has just started.
+      // Deletes the group before the topics. If an instance has just started, the coordinator rejects this, and the
+      // reset stops before any topic is deleted.
       const deleted = await admin.delete();
       if (deleted.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) {
         mustSucceed(`delete group "${id}"`, deleted);
@@ -64,8 +65,8 @@ export const resetCommand = defineCommand({
 });
 
 /**
- * The internal topics of an application. The topic that lists the other topics comes last, so that an interrupted reset
- * can be repeated.
+ * Returns the internal topics of an application in the order of deletion. The topic that lists the others comes last,
+ * so that an interrupted reset can be repeated.
  */
 async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
   const existing = (await listTopics(cluster)).map(({ name }) => name);
@@ -75,8 +76,8 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
 }
 
 /**
- * Guesses the topics of an application from an earlier release. The prefix alone is not enough: the topics of
- * "orders-eu" also have the prefix of "orders".
+ * Guesses the internal topics of an application that an earlier release created. The name prefix alone is not enough:
+ * the topics of "orders-eu" also start with "orders-".
  */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);

@@ -1,4 +1,4 @@
-/** Runs a program of streams until it is told to stop. */
+/** Runs a stream program until it is told to stop. */
 
 import { dirname, parse } from "node:path";
 import { messageOf } from "../../core/errors.ts";
@@ -16,7 +16,10 @@ import { KeptProgram } from "../shared/programs/kept_program.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
 import type { StreamRunOptions } from "./run_command.ts";
 
-/** The name of an application: the name given with `flag`, or the name of its file. */
+/**
+ * Returns the application id: `chosen` if it is given, otherwise the file name without its extension. `flag` is the
+ * option to suggest if the id is invalid.
+ */
 export function applicationIdOf(chosen: string | undefined, file: string, flag: string): string {
   return checkedApplicationId(chosen ?? parse(file).name, `${flag} NAME`);
 }
@@ -26,8 +29,8 @@ export async function runStreams(options: StreamRunOptions, context: CliContext)
   if (kept === null) return await runProgram(options, context, null);
   try {
     const platform = withLocalRoutes(context.platform, () => kept.routes);
-    // Copies the client configs into the options, because their file is removed before the registry needs them. An
-    // empty name means no file.
+    // Copies the client configs from their file into the options, because the file is deleted before the registry
+    // client needs them. An empty `clientConfig` means no file.
     const settled = { ...options, clientConfig: "", set: [...clientSettings(options, context)] };
     return await runProgram(settled, { ...context, platform, process: kept.process }, kept);
   } catch (error) {
@@ -60,7 +63,8 @@ async function runProgram(
     ...kept === null ? {} : { stateBytes: kept.stateBytes },
   };
   return await withInstance(parts, context, async (instance) => {
-    // The program removes the files that the broker wrote for it, because a killed broker could not do so.
+    // A deployed program deletes the temporary files that the broker wrote for it, because they would stay on disk if
+    // the broker were killed.
     if (kept !== null) context.platform.disk.remove(dirname(options.file));
     const interrupts = listenForInterrupts(context, () => {
       isStopping = true;
@@ -80,7 +84,7 @@ async function runProgram(
   });
 }
 
-/** Advice for an error that ends the program, with the cost of following the advice. */
+/** Returns advice for an error that ends the program. The advice also states its drawback. */
 function adviceFor(error: unknown): string[] {
   if (error instanceof DatabaseError) {
     return [

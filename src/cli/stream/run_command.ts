@@ -1,4 +1,4 @@
-/** `sluice stream run`: its flags. */
+/** The flags of `sluice stream run`. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
@@ -26,7 +26,7 @@ export const stateDirFlag = optional(option("--state-dir", string({ metavar: "DI
     message`The directory of the state stores. Default: SLUICE_STATE_DIR, or ~/.local/state/sluice/streams.`,
 }));
 
-/** How a program runs, here or deployed. */
+/** The flags that control how a program runs, shared by `sluice stream run` and `sluice stream deploy`. */
 export const programFlags = {
   guarantee: optional(
     option("--guarantee", choice(["exactly-once", "at-least-once"], { metavar: "GUARANTEE" }), {

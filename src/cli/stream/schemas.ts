@@ -1,4 +1,4 @@
-/** The schema registry of the cluster, for programs of streams whose records have schemas. */
+/** Gives stream programs access to the cluster's schema registry. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -11,7 +11,7 @@ import { CommandError } from "../exit.ts";
 import type { RegistryOptions } from "../shared/schemas/registry.ts";
 import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 
-/** The registry is opened when the first record needs it. */
+/** Returns the schema registry for a stream program. It connects only when the first record needs a schema. */
 export function registryOf(
   cluster: Cluster,
   options: RegistryOptions,
@@ -30,8 +30,8 @@ export function registryOf(
 }
 
 /**
- * Parses the schema in this process, because a program needs its values at once. The program has its own process, which
- * has limits when it is deployed.
+ * Parses a schema in this process instead of in the helper process, because a stream program needs decoded values
+ * without delay. This is safe because the program has its own process, which has resource limits when deployed.
  */
 async function parsed(
   found: FoundSchema | null,

@@ -91,7 +91,7 @@ function topicNamedIn(line: string): unknown {
   try {
     return JSON.parse(line)?.topic;
   } catch {
-    // This call throws the same error with an explanation.
+    // The line is invalid JSON. Calls `jsonRecord` only so that it throws an error with a better message.
     return void jsonRecord(line);
   }
 }
@@ -118,8 +118,8 @@ function topicFinder(topology: Topology, otherwise: string | undefined): (line: 
 }
 
 /**
- * Data with a schema is represented as JSON: `sluice consume --format json` prints it as `decodedKey` and
- * `decodedValue`.
+ * Returns whether the program reads a topic's keys and values with a schema. The test input gives such data as JSON, as
+ * in the `decodedKey` and `decodedValue` of `sluice consume --format json`.
  */
 function schemasOf(topic: string, topology: Topology): WithSchemas {
   const serdes = serdesOfSource(topology, topic);
@@ -152,7 +152,7 @@ async function run(options: Options, context: CliContext): Promise<number> {
   });
 
   let hasFailed = false;
-  /** Does something with the program, then prints the results. */
+  /** Runs one step of the test, then prints the records, warnings and errors that it produced. */
   const attempt = async (what: string, act: () => Promise<void>) => {
     await act().catch((error) => problems.push(error));
     await context.process.stdout.write(output.toBytes());

@@ -58,7 +58,10 @@ export const analyzeCommand = defineCommand({
   },
 });
 
-/** The number of records, and the number of batches of each size. */
+/**
+ * Reads the batches between the start and end of each of `points`. Returns the number of records, and the number of
+ * batches of each size.
+ */
 async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) {
   const sizes = new Map<number, number>();
   let records = 0;

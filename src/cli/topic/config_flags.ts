@@ -23,7 +23,7 @@ export const configFlag = (description: Message) =>
 
 export const deletedConfig = valueOf("KEY", (text) => configName(text, topicTable));
 
-/** Distinguishes the configs of a topic from a file with client configs. */
+/** Splits the values of --config into topic configs and the client config file. */
 export function splitConfigs<O extends ConnectionOptions & { readonly configs: readonly ConfigOrFile[] }>(
   options: O,
 ): { readonly configs: (readonly [string, string])[]; readonly connection: ConnectionOptions } {

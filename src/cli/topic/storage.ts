@@ -5,7 +5,7 @@ import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import type { CliContext } from "../context.ts";
 import { printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
 
-/** Requests the replicas of topics from the brokers. */
+/** Requests the storage details of all replicas of the topics from the brokers. */
 export async function storageOfTopics(
   cluster: Cluster,
   topics: readonly TopicMetadata[],
@@ -16,20 +16,23 @@ export async function storageOfTopics(
   return await describeLogDirs(cluster, places, { storage: true });
 }
 
-/** The replicas of a topic, by partition and broker. */
+/** Returns the replicas of a topic, sorted by partition and broker. */
 function replicasOf(dirs: readonly LogDirDescription[], topic: string): ReplicaSize[] {
   return dirs.flatMap((one) => one.replicas).filter((one) => one.topic === topic)
     .sort((a, b) => a.partition - b.partition || a.brokerId - b.brokerId);
 }
 
-/** The dirty fraction of the compactable data; null if there is no such data. */
+/**
+ * Returns the fraction of a replica's bytes that is not compacted yet; null if the topic is not compacted or the broker
+ * does not report it.
+ */
 function dirtyRatio({ storage }: ReplicaSize): number | null {
   if (storage === null || storage.dirtyBytes === null) return null;
   const total = storage.dirtyBytes + (storage.cleanBytes ?? 0);
   return total === 0 ? 0 : storage.dirtyBytes / total;
 }
 
-/** The JSON form of a topic. */
+/** Returns the storage details of a topic's replicas for JSON output. */
 export function storageJson(dirs: readonly LogDirDescription[], topic: string) {
   return replicasOf(dirs, topic).map((one) => ({
     partition: one.partition,
@@ -46,7 +49,7 @@ export function storageJson(dirs: readonly LogDirDescription[], topic: string) {
   }));
 }
 
-/** Prints a line for each replica. Brokers of Kafka do not return all values. */
+/** Prints a line for each replica. Values that Apache Kafka brokers do not report are shown as "?" or "-". */
 export async function printStorage(
   dirs: readonly LogDirDescription[],
   topic: string,

@@ -40,7 +40,7 @@ export const abortCommand = defineCommand({
   },
 });
 
-/** Returns the reasons why some transactions could not be aborted. */
+/** Aborts the transactions of the given transactional ids. Returns the error messages of those that failed. */
 async function abortAll(
   cluster: Cluster,
   names: ReadonlySet<string>,

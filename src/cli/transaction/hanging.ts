@@ -1,6 +1,6 @@
 /** Readable durations. */
 
-/** A duration in its two largest units: "3h 20m", "4m 5s", "12s". */
+/** Formats a duration in its two largest units: "3h 20m", "4m 5s", "12s". */
 export function inWords(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1_000));
   const parts = [

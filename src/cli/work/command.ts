@@ -1,4 +1,4 @@
-/** `sluice work`: its flags. */
+/** The flags of `sluice work`. */
 
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
@@ -17,7 +17,7 @@ import {
   withDefault,
 } from "../shared/values/options.ts";
 
-/** The message has no part of the URL, which may contain a secret. */
+/** Parses the URL of --post. The error message does not repeat the URL, because it may contain a secret. */
 function parseServiceUrl(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url !== null && /^https?:$/.test(url.protocol)) return url;

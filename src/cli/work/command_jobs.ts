@@ -15,13 +15,19 @@ import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs, OPTIONAL_FIELD } from "./jobs.ts";
 
 const PREFIX = "SLUICE_";
-/** EX_DATAERR of sysexits.h: "the input data was incorrect". */
+/**
+ * The default exit code with which a command rejects a record: EX_DATAERR of sysexits.h, "the input data was
+ * incorrect".
+ */
 const REJECT_CODE = 65;
-/** Linux does not start a process with an environment variable longer than 128 KiB. */
+/**
+ * Upper limit for the total size of a record's environment variables. Linux cannot start a process with a variable
+ * longer than 128 KiB.
+ */
 const MAX_VARIABLE_BYTES = 120_000;
-/** How long a command may take to end after SIGTERM. */
+/** How long a timed-out command may take to exit after SIGTERM, before it gets SIGKILL. */
 const KILL_AFTER_MS = 2_000;
-/** How much of the end of standard error is kept for the reason. */
+/** How many characters from the end of a command's standard error are kept for the failure reason. */
 const DETAIL_LENGTH = 500;
 
 export function commandJobs(words: readonly string[], options: WorkOptions, context: CliContext): Jobs {
@@ -33,12 +39,16 @@ export function commandJobs(words: readonly string[], options: WorkOptions, cont
   // Checks the command in advance, because a mistyped command would use up a record's delivery attempts.
   const obstacle = whyNotRunnable(words[0]!);
   if (obstacle !== null) throw new CommandError(`cannot run "${words[0]}": ${obstacle}`);
-  // Drops inherited record variables. A job may start another worker, whose jobs must not see the outer record.
+  // Drops record variables such as SLUICE_KEY from the inherited environment. If this worker was started by another
+  // worker's job, its own jobs must not see that job's record.
   const inherited = Object.entries(process.environment())
     .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))));
   const running = new Set<RunningCommand>();
 
-  /** The exit code or signal; null after the timeout. */
+  /**
+   * Waits for a command to end, and returns its exit code or signal. If the job times out, stops the command and
+   * returns null.
+   */
   async function endOf(command: RunningCommand): Promise<number | string | null> {
     running.add(command);
     try {

@@ -1,4 +1,4 @@
-/** The common parts of jobs that a command runs and jobs that a service runs. */
+/** The interface and helpers that both kinds of jobs share: running a command, and posting to an HTTP service. */
 
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
@@ -7,9 +7,9 @@ import { textOf } from "../../core/bytes/utf8.ts";
 export interface Jobs {
   /** Resolves when jobs can run, or after {@link stop}. */
   ready?(): Promise<void>;
-  /** Rejects when no job can run, which stops the worker. */
+  /** Runs the job for one record. Rejects only if no job can run at all, which stops the worker. */
   run(delivery: Delivery): Promise<Outcome>;
-  /** The worker is stopping: jobs that have not begun give up. */
+  /** Called when the worker is stopping. Jobs that are still waiting to begin give up. */
   stop(): void;
   /** Ends the running jobs at once. */
   kill(): void;
@@ -17,7 +17,10 @@ export interface Jobs {
 
 export const ACCEPTED: Outcome = { type: "accept" };
 
-/** The outcome of a job that has failed with an exit code or status, and with the message `detail`. */
+/**
+ * Returns the outcome of a failed job: reject or release. Its reason is `summary`, followed by the last line of
+ * `detail`.
+ */
 export function failure(
   summary: string,
   { isRejected, detail }: { isRejected: boolean; detail: string },
@@ -40,7 +43,8 @@ export function fieldsOf(delivery: Delivery): Map<string, string> {
     ["TIMESTAMP", String(timestamp)],
     ["DELIVERY_COUNT", String(deliveryCount)],
   ]);
-  // Different headers with one variable name, such as `a-b` and `a_b`, are numbered from the second on.
+  // Counts the uses of each name. If headers such as `a-b` and `a_b` map to the same name, the later ones get the
+  // suffixes `_2`, `_3` and so on.
   const uses = new Map<string, number>();
   const set = (name: string, bytes: Uint8Array | null) => {
     if (bytes === null) return;

@@ -33,12 +33,13 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
         if (outcome.type === "accept") return outcome;
         const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
         const result = end ?? (outcome.type === "reject" ? "rejected" : "released");
-        // A closed standard error must not change the outcome.
+        // Ignores a failed write to standard error, so that it cannot change the outcome of the job.
         await sayLine(context, `${context.command}: ${job}: ${result}: ${outcome.reason}`).catch(() => {});
         return outcome;
       },
     });
-    // These handlers are registered first, because the second signal ends the process.
+    // Kills the running jobs on a second signal. These handlers must be registered before `listenForInterrupts`, whose
+    // handler exits the process on that signal.
     const releases = (["SIGINT", "SIGTERM"] as const)
       .map((signal) => context.process.onSignal(signal, () => interrupts.asked && jobs.kill()));
     const interrupts = listenForInterrupts(context, () => {

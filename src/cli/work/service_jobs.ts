@@ -12,12 +12,15 @@ import { CommandError } from "../exit.ts";
 import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs } from "./jobs.ts";
 
-/** Unprocessable Content (RFC 9110). Other 4xx statuses can also result from a wrong URL or login. */
+/**
+ * The default HTTP status that rejects a record: Unprocessable Content (RFC 9110). Other 4xx statuses do not reject it,
+ * because a wrong URL or login can also cause them.
+ */
 const REJECT_STATUS = 422;
-/** A longer response is not read. */
+/** Upper limit for the response body. A longer body is ignored. */
 const MAX_RESPONSE_BYTES = 65_536;
 const DETAIL_LENGTH = 500;
-/** The errors of the runtimes for a request that has not reached the service. */
+/** Matches the error messages with which JavaScript runtimes report that a request never reached the service. */
 const NOT_SENT = /connection refused|cannot be resolved|failed to lookup|no route to host|certificate/i;
 const PROXY_VARIABLE = /^(https?|all)_proxy$/i;
 const PROBE_TIMEOUT_MS = 2_000;
@@ -79,7 +82,10 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
     }
   }
 
-  /** Waits while the service refuses connections. A record that a stopping worker holds loses a delivery. */
+  /**
+   * Waits until the service accepts connections, before any record is fetched. A record fetched earlier would lose a
+   * delivery attempt if the worker stopped while waiting.
+   */
   async function ready(): Promise<void> {
     const hasProxy = Object.keys(context.process.environment()).some((name) => PROXY_VARIABLE.test(name));
     if (hasProxy && !isLocal) return;
@@ -89,7 +95,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
       try {
         return (await platform.network.connect(address, { timeoutMs: PROBE_TIMEOUT_MS })).close();
       } catch (error) {
-        // The first job reports other errors.
+        // Stops waiting on any other error. The first job will hit that error and report it.
         if (!NOT_SENT.test(messageOf(error))) return;
         if (!isDown) await tellDown(error).catch(() => {});
         isDown = true;
@@ -101,7 +107,7 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   return { ready, run, stop: () => void (isStopping = true), kill() {} };
 }
 
-/** Runtimes refuse a URL with a user, so the login becomes a header. */
+/** Moves the credentials in a URL into an Authorization header, because `fetch` rejects URLs that contain them. */
 function withoutLogin(given: URL): { readonly url: URL; readonly login: [string, string][] } {
   const url = Object.assign(new URL(given), { username: "", password: "" });
   if (url.href === given.href) return { url, login: [] };
@@ -113,7 +119,10 @@ function withoutLogin(given: URL): { readonly url: URL; readonly login: [string,
   }
 }
 
-/** Characters other than visible ASCII are percent-encoded in the values. */
+/**
+ * Returns the HTTP headers that describe a record. In their values, characters other than visible ASCII are
+ * percent-encoded.
+ */
 function headersOf(delivery: Delivery): [string, string][] {
   const fields = [...fieldsOf(delivery)].map(([name, value]): [string, string] => [
     `sluice-${name.replaceAll("_", "-").toLowerCase()}`,

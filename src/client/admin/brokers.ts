@@ -22,8 +22,8 @@ export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boo
 }
 
 /**
- * Whether the process at a broker's address is really that broker. The check reads the broker's own configs, because
- * nothing else shows this. Null if the client may not read them.
+ * Checks whether the process at a broker's address is really that broker. It requests the broker's own configs, which
+ * any other broker refuses. Returns null if the client may not read them.
  */
 export async function isItself(cluster: Cluster, brokerId: number): Promise<boolean | null> {
   const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };
@@ -61,7 +61,7 @@ export async function removeNode(cluster: Cluster, brokerId: number): Promise<Ou
   return { name: String(brokerId), ...outcome };
 }
 
-/** Admits a removed node again. */
+/** Allows a removed node to register with the cluster again. */
 export function readmitNode(cluster: Cluster, id: number): Promise<Outcome> {
   const resource = { type: ResourceType.BROKER, name: String(id) };
   return alterConfigs(cluster, resource, [{ name: REMOVED, value: null }], { byController: true });

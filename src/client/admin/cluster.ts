@@ -16,7 +16,7 @@ export interface BrokerDescription {
   readonly rack: string | null;
   /** A fenced broker is registered but leads nothing: it is down, or the controller gets no heartbeats from it. */
   readonly isFenced: boolean;
-  /** The machine of the broker, the same for all brokers on it. */
+  /** Identifies the machine that the broker runs on. All brokers on one machine have the same value. */
   readonly machine: string;
 }
 
@@ -26,7 +26,7 @@ export interface ClusterDescription {
   readonly brokers: readonly BrokerDescription[];
 }
 
-/** The brokers of a cluster, by id; fenced brokers are included only on request. */
+/** Returns the brokers of a cluster, sorted by id. Fenced brokers are included only with the option `fenced`. */
 export async function describeCluster(
   cluster: Cluster,
   options: { readonly fenced?: boolean } = {},
@@ -52,29 +52,35 @@ export interface ReplicaSize extends TopicPartition {
   readonly brokerId: number;
   readonly logDir: string;
   readonly sizeBytes: number;
-  /** How many records a follower lacks. */
+  /** How many records this replica is behind, if it is a follower. */
   readonly offsetLag: number;
-  /** The files of the replica; null when not requested, or when the broker does not support this, as with Kafka. */
+  /**
+   * Details of the replica's log. Null if they were not requested, or if the broker (such as Apache Kafka) does not
+   * report them.
+   */
   readonly storage: ReplicaStorage | null;
-  /** From the leader of a partition with remote storage; otherwise null. */
+  /**
+   * The partition's state in remote storage. Only the leader of a partition with remote storage reports it; otherwise
+   * null.
+   */
   readonly remote: RemoteStorageState | null;
 }
 
 /** The state of a partition in remote storage. */
 export interface RemoteStorageState {
   readonly sizeBytes: number;
-  /** Closed segments on the disk that are not copied yet. */
+  /** The size of the closed local segments that are not uploaded yet. */
   readonly copyLagBytes: number;
-  /** Why the last request to the store failed; null when it did not. */
+  /** The error of the last request to remote storage; null if that request succeeded. */
   readonly failure: string | null;
 }
 
-/** The files of a replica. */
+/** Details of a replica's log on disk: segments, offsets, compaction and damage. */
 export interface ReplicaStorage {
   readonly segments: number;
   readonly startOffset: number;
   readonly endOffset: number;
-  /** Its recent traffic; null when the broker does not report it. */
+  /** The replica's recent traffic; null if the broker does not report it. */
   readonly bytesPerSecond: number | null;
   /** The bytes that are compacted, and those that are not yet; null for topics without compaction. */
   readonly cleanBytes: number | null;
@@ -90,20 +96,20 @@ export interface ReplicaStorage {
   }[];
 }
 
-/** A directory of a broker. */
+/** A log directory of a broker. */
 export interface LogDirDescription {
   readonly brokerId: number;
   readonly path: string;
-  /** -1 when the broker does not report it. */
+  /** The size of the directory's disk; -1 if the broker does not report it. */
   readonly totalBytes: number;
   readonly usableBytes: number;
-  /** Whether its disk has failed. The broker then reports nothing else about the directory. */
+  /** Whether the directory's disk has failed. The broker then reports nothing else about the directory. */
   readonly isOffline: boolean;
-  /** Whether its disk is slow to sync; false when the broker does not report this, as with Kafka. */
+  /** Whether fsync on the directory's disk is slow. Always false for Apache Kafka, which does not report this. */
   readonly isSlow: boolean;
-  /** Whether it is cordoned (KIP-1066). */
+  /** Whether the directory is cordoned, so that it gets no new replicas (KIP-1066). */
   readonly isCordoned: boolean;
-  /** On request: the folders with logs that no partition uses. */
+  /** The folders with logs that no partition uses. Set only if the option `strays` was given. */
   readonly strays?: readonly string[];
   readonly replicas: readonly ReplicaSize[];
   /** Replicas that are being copied here from other directories of the broker (KIP-113). */
@@ -111,8 +117,8 @@ export interface LogDirDescription {
 }
 
 /**
- * The directories of the brokers that the cluster knows, with the replicas of some or all partitions. Brokers that do
- * not respond are omitted.
+ * Describes the log directories of all known brokers, with the replicas of the partitions in `places` (null for all).
+ * Brokers that do not respond are omitted.
  */
 export async function describeLogDirs(
   cluster: Cluster,
@@ -140,15 +146,15 @@ export async function describeLogDirs(
   return perBroker.flat();
 }
 
-/** The replicas of each broker that has answered. */
+/** Groups the replicas in `dirs` by broker id. */
 export function replicasByBroker(dirs: readonly LogDirDescription[]): Map<number, ReplicaSize[]> {
   const ofBroker = Map.groupBy(dirs, ({ brokerId }) => brokerId);
   return new Map([...ofBroker].map(([id, group]) => [id, group.flatMap(({ replicas }) => replicas)]));
 }
 
 /**
- * A lower bound, in milliseconds, on how far a broker's clock is ahead of the local clock. Null if the broker does not
- * respond or, like Kafka, does not report its time.
+ * Returns how far a broker's clock is at least ahead of the local clock, in milliseconds; negative if it is behind.
+ * Returns null if the broker does not respond or, like Kafka, does not report its time.
  */
 export async function clockAheadMs(cluster: Cluster, brokerId: number): Promise<number | null> {
   const { clock } = cluster.options;

@@ -13,7 +13,7 @@ export const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METR
 
 export interface ConfigResource {
   readonly type: number;
-  /** For a broker, its id as text. */
+  /** The name of the resource. For a broker, this is its id as a string. */
   readonly name: string;
 }
 
@@ -46,16 +46,16 @@ export type ConfigSource = (typeof sources)[number];
 
 export interface ConfigEntry {
   readonly name: string;
-  /** Null when it is a secret or has no value. */
+  /** The config's value; null if it is sensitive or unset. */
   readonly value: string | null;
   readonly source: ConfigSource;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
-  /** On request. */
+  /** The description of the config. Set only if the option `documentation` was given. */
   readonly documentation?: string | null;
 }
 
-/** The configs of a resource, by name. Throws `BrokerError` when there is no such resource. */
+/** Returns the configs of a resource, sorted by name. Throws `BrokerError` if the resource does not exist. */
 export async function describeConfigs(
   cluster: Cluster,
   { type, name }: ConfigResource,
@@ -91,7 +91,7 @@ export async function groupsWithConfigs(cluster: Cluster): Promise<string[] | nu
   return response.configResources.map(({ resourceName }) => resourceName).sort();
 }
 
-/** The value of one config for many topics; deleted topics are left out. */
+/** Returns the value of one config for each of `topics`. Topics that do not exist are omitted. */
 export async function topicConfigValues(
   cluster: Cluster,
   topics: readonly string[],
@@ -139,8 +139,8 @@ const SET = 0;
 const DELETE = 1;
 
 /**
- * Changes some configs of a resource and keeps the others (KIP-339). A broker changes its own configs; use
- * `byController` when the broker might not be running.
+ * Changes some configs of a resource and keeps the others (KIP-339). A request about one broker goes to that broker.
+ * Set `byController` to send it to the controller instead, if the broker might be down.
  */
 export async function alterConfigs(
   cluster: Cluster,

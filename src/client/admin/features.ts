@@ -14,7 +14,7 @@ export interface Feature {
   readonly supportedLevel: number;
 }
 
-/** The features by name. Throws when a broker does not answer. */
+/** Returns the cluster's features, sorted by name. Throws if any broker does not respond. */
 export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
   await cluster.refresh([]);
   const { clientId: clientSoftwareName, softwareVersion: clientSoftwareVersion } = cluster.options;
@@ -48,7 +48,10 @@ export async function featureLevel(cluster: Cluster, name: string): Promise<numb
   return answer.finalizedFeatures?.find((one) => one.name === name)?.maxVersionLevel ?? 0;
 }
 
-/** Raises all of the levels or none. The controller checks them against every registered node. */
+/**
+ * Raises the feature levels atomically: all of them or none. The controller checks that every registered node supports
+ * them.
+ */
 export async function raiseFeatures(
   cluster: Cluster,
   levels: ReadonlyMap<string, number>,

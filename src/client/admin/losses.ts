@@ -7,7 +7,7 @@ import type { Outcome } from "./call.ts";
 import type { LogDirDescription, ReplicaSize } from "./cluster.ts";
 import { outcomesOfReplicas } from "./moves/disk_moves.ts";
 
-/** The replicas that lack records; the directories must be described with their storage. */
+/** Returns the replicas that are missing records. `dirs` must come from `describeLogDirs` with the option `storage`. */
 export function damagedReplicas(dirs: readonly LogDirDescription[]): ReplicaSize[] {
   return dirs.flatMap(({ replicas }) => replicas).filter(({ storage }) => (storage?.damage.length ?? 0) > 0);
 }

@@ -25,18 +25,21 @@ export type BrokerState = "alive" | "fenced" | "draining" | "drained";
 
 export interface BrokerOverview extends BrokerDescription {
   readonly state: BrokerState;
-  /** The number of partitions that the broker leads, and the number of replicas that it has. */
+  /** The number of partitions that the broker leads. */
   readonly leaders: number;
   readonly replicas: number;
   /** The size of the broker's replicas; null if the broker did not respond. */
   readonly sizeBytes: number | null;
-  /** Its log directories whose disk has failed. */
+  /** The broker's log directories whose disk has failed. */
   readonly lostDirectories: readonly string[];
 }
 
 /** A partition that is being reassigned, and its progress. */
 export interface ReassignmentProgress extends Reassignment {
-  /** The size of the leader's replica, and of the new replicas together; null when unknown. */
+  /**
+   * The size of the leader's replica; `movedBytes` is the total size of the new replicas so far. Each is null if
+   * unknown.
+   */
   readonly leaderBytes: number | null;
   readonly movedBytes: number | null;
 }
@@ -45,7 +48,10 @@ export interface Totals {
   readonly topics: number;
   readonly partitions: number;
   readonly replicas: number;
-  /** Partitions with missing replicas, with fewer in sync than acks=all needs, and without a leader. */
+  /**
+   * The numbers of partitions that have replicas out of sync, that have too few in-sync replicas for acks=all, and that
+   * have no leader.
+   */
   readonly underReplicated: number;
   readonly underMinIsr: number;
   readonly offline: number;
@@ -58,14 +64,15 @@ export interface ClusterOverview {
   readonly quorum: QuorumDescription | null;
   readonly brokers: readonly BrokerOverview[];
   readonly totals: Totals;
-  /** Null when the controller did not answer. */
+  /** The running reassignments; null if the controller did not respond. */
   readonly reassignments: readonly ReassignmentProgress[] | null;
 }
 
 /**
- * Collects the whole state. Values that a broken cluster does not return are null. For repeated calls, use a separate
- * client for requests to the controller. Brokers respond in order, so a broker that cannot reach its controller delays
- * all later responses.
+ * Collects the state of the whole cluster. Values that a broken cluster does not return are null.
+ *
+ * For repeated calls, pass a separate `controllerClient`. A connection's responses come in order, so a request that
+ * waits for an unreachable controller delays all later requests.
  */
 export async function describeOverview(
   cluster: Cluster,
@@ -73,9 +80,11 @@ export async function describeOverview(
 ): Promise<ClusterOverview> {
   const { timers } = cluster.options;
   const topics = await listTopics(cluster);
-  // In the node's own process each response arrives immediately, so yield to other work in between.
+  // Yields to the event loop between requests. When this runs inside a node, responses arrive immediately, so other
+  // work would otherwise have to wait.
   await timers.yield();
-  // Only these topics need a closer check. All other topics have as many in-sync replicas as their configs require.
+  // Fetches `min.insync.replicas` only for topics with an under-replicated partition. Other topics have all their
+  // replicas in sync.
   const incomplete = topics.filter(({ partitions }) => partitions.some(isUnderReplicated));
   const [description, dirs, minIsr] = await Promise.all([
     describeCluster(cluster, { fenced: true }),
@@ -131,17 +140,18 @@ function stateOf(
   return isEmpty ? "drained" : "draining";
 }
 
-/** The counts of a broker. */
+/** The numbers of leaders and replicas on one broker. */
 type Hosted = Pick<BrokerOverview, "leaders" | "replicas">;
 const NO_PARTITIONS: Hosted = { leaders: 0, replicas: 0 };
 
-/** Counts the partitions of a cluster, in total and for each broker that has any. Handles one per step. */
+/** Counts the partitions of a cluster, in total and for each broker that has replicas. Yields after each partition. */
 function* countPartitions(
   topics: readonly TopicMetadata[],
   minIsr: ReadonlyMap<string, string>,
   moves: readonly Reassignment[],
 ): Generator<void, { readonly totals: Totals; readonly byBroker: ReadonlyMap<number, Hosted> }> {
-  // A replica that is still being copied does not count as missing.
+  // Counts the replicas that each move is adding. They are not in sync yet, but must not make their partition count as
+  // under-replicated.
   const coming = new Map(moves.map((one) => [`${one.topic}-${one.partition}`, one.adding.length]));
   const byBroker = new Map<number, { leaders: number; replicas: number }>();
   const totals = { partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 };
@@ -167,7 +177,7 @@ function* countPartitions(
   return { totals: { topics: topics.length, ...totals, reassigning: moves.length }, byBroker };
 }
 
-/** The progress of a move, by the sizes of the replicas (KIP-113). */
+/** Estimates the progress of a move by comparing the sizes of the new replicas with the leader's (KIP-113). */
 export function progressOf(
   move: Reassignment,
   topics: readonly TopicMetadata[],

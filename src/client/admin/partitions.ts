@@ -13,9 +13,9 @@ export interface PartitionDescription extends PartitionMetadata {
   readonly endOffset: number | null;
   /** The first offset that is on the disk; earlier ones are in remote storage. */
   readonly localStartOffset: number | null;
-  /** On the disk of the leader. */
+  /** The size of the partition on the leader's disk. */
   readonly sizeBytes: number | null;
-  /** Also null without remote storage. */
+  /** The partition's state in remote storage; null if it is unknown or the topic has no remote storage. */
   readonly remote: RemoteStorageState | null;
 }
 

@@ -24,16 +24,16 @@ export interface QuorumReplica {
   readonly directoryId: string;
   readonly isVoter: boolean;
   readonly logEndOffset: number;
-  /** How many records it lacks. */
+  /** How many records this replica is behind the leader. */
   readonly lag: number;
-  /** When it last fetched, and when it was last caught up, in Unix milliseconds; -1 for never. */
+  /** When this replica last fetched, and when it was last caught up, in Unix milliseconds; -1 for never. */
   readonly lastFetchMs: number;
   readonly lastCaughtUpMs: number;
   /**
    * Whether the node was removed from the cluster but is still running. Such a node waits until it is admitted again.
    */
   readonly isRemoved: boolean;
-  /** Null when the leader does not report it. */
+  /** The controller's listener; null if the leader does not report it. */
   readonly endpoint: ControllerEndpoint | null;
 }
 
@@ -41,7 +41,7 @@ export interface QuorumDescription {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly highWatermark: number;
-  /** Voters first, then observers; each by id. */
+  /** The voters, then the observers, each sorted by id. */
   readonly replicas: readonly QuorumReplica[];
 }
 
@@ -123,7 +123,7 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<vo
   if (!await isDone(cluster, voter, answer, false)) mustSucceed(`remove voter ${voter.id}`, answer);
 }
 
-/** The error codes of a leader that has nothing to change. */
+/** The error codes which mean that the voter was already added or already removed. */
 const UNCHANGED: ReadonlySet<number> = new Set([ErrorCode.DUPLICATE_VOTER, ErrorCode.VOTER_NOT_FOUND]);
 
 /**

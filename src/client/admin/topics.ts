@@ -14,9 +14,9 @@ import { callController, type Outcome } from "./call.ts";
 /** A topic to create. */
 export interface NewTopic {
   readonly name: string;
-  /** -1 uses the cluster's default. */
+  /** The number of partitions; -1 for the cluster's default. */
   readonly partitions: number;
-  /** -1 uses the cluster's default. */
+  /** The number of replicas of each partition; -1 for the cluster's default. */
   readonly replicationFactor: number;
   readonly configs: readonly (readonly [name: string, value: string])[];
 }
@@ -72,7 +72,7 @@ export async function deleteTopics(cluster: Cluster, names: readonly string[]): 
   }));
 }
 
-/** Gives a topic more partitions, `count` in all. */
+/** Increases the number of a topic's partitions to `count`. */
 export async function growTopic(
   cluster: Cluster,
   name: string,
@@ -111,7 +111,7 @@ export async function listTopics(
 /** The number of partitions and replicas of a topic. */
 export interface TopicCounts {
   readonly partitions: number;
-  /** The highest, if partitions differ. */
+  /** The highest number of replicas among the topic's partitions. */
   readonly replicationFactor: number;
   readonly underReplicated: number;
   readonly leaderless: number;

@@ -18,7 +18,7 @@ export interface TransactionListing {
   readonly transactionalId: string;
   readonly state: string;
   readonly producerId: number;
-  /** The broker that coordinates it. */
+  /** The id of the broker that coordinates this transactional id. */
   readonly coordinator: number;
 }
 
@@ -36,11 +36,11 @@ export interface HangingTransaction extends TopicPartition {
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
   readonly startOffset: number;
-  /** When its producer last wrote, in milliseconds since 1970. */
+  /** When the transaction's producer last wrote to the partition, in milliseconds since 1970. */
   readonly lastWriteMs: number;
 }
 
-/** Transactions that are open. */
+/** The states in which a transaction is open. */
 const OPEN: ReadonlySet<string> = new Set(["Ongoing", "PrepareCommit", "PrepareAbort"]);
 
 /** Whether a transactional id has an open transaction. */
@@ -80,7 +80,7 @@ export async function listTransactions(
   return found.flat().sort((a, b) => a.transactionalId < b.transactionalId ? -1 : 1);
 }
 
-/** A transactional id; null when it is unknown. Throws {@link BrokerError} for other errors. */
+/** Describes a transactional id. Returns null if it is unknown, and throws {@link BrokerError} for other errors. */
 export async function describeTransaction(
   cluster: Cluster,
   transactionalId: string,
@@ -118,7 +118,10 @@ export async function abortTransaction(
   await takeTransactionalId(cluster, coordinator, { transactionalId, timeoutMs, action: "abort" });
 }
 
-/** The hanging transactions in the partitions of `topics` (null for all) without a write since `beforeMs`. */
+/**
+ * Finds the hanging transactions in `topics` (null for all topics). Considers only transactions whose producer has not
+ * written since `beforeMs`.
+ */
 export async function findHanging(
   cluster: Cluster,
   topics: readonly string[] | null,
@@ -142,8 +145,8 @@ export async function findHanging(
     if (!isKnown) hanging.push(one);
   }
   if (hanging.length === 0) return [];
-  // Checks the partitions again. A transaction that ended before the request to its coordinator is not hanging, and its
-  // producer may have begun the next transaction.
+  // Reads the partitions again, and keeps only the transactions that are still open. Others ended normally before their
+  // coordinator was asked, so they are not hanging.
   const still = new Set((await openIn(cluster, places)).map(nameOfOpen));
   return hanging.filter((one) => still.has(nameOfOpen(one)));
 }
@@ -154,7 +157,9 @@ function nameOfOpen(
   return [topic, partition, producerId, producerEpoch, startOffset].join(" ");
 }
 
-/** The open transactions in the partitions that have a leader. */
+/**
+ * Requests the open transactions of the given partitions from their leaders. Partitions without a leader are skipped.
+ */
 export async function openIn(
   cluster: Cluster,
   places: readonly (TopicPartition & { readonly leaderId: number })[],

@@ -29,25 +29,25 @@ export interface ClientConnectionOptions {
    * The timeout for each response, in milliseconds. It also applies to connecting, unless `connectTimeoutMs` is set.
    */
   readonly requestTimeoutMs: number;
-  /** The timeout for connecting, and for each response until the connection is ready, in milliseconds. */
+  /** The timeout for connecting, and for each request of the version negotiation and login, in milliseconds. */
   readonly connectTimeoutMs?: number;
   /**
    * If true, a timeout fails only its own request. Earlier requests keep waiting, but new requests need another
    * connection. If false, a timeout closes the connection and fails all requests.
    */
   readonly timesOutAlone?: boolean;
-  /** How to log in; null or left out where the broker requires no login. */
+  /** The SASL login; null or omitted if the broker requires none. */
   readonly login?: ClientLogin | null;
   /**
-   * The number of buffers that large responses use in rotation. The bytes of a response are then valid only until this
-   * many further responses have arrived. Without this option, the caller owns the bytes.
+   * If set, large responses reuse this many buffers in rotation. A response's bytes are then valid only until this many
+   * further responses have arrived. If unset, each response has its own buffer.
    */
   readonly reusedFrames?: number;
 }
 
 /** How one request is sent. */
 export interface SendOptions {
-  /** A version to use instead of the highest version that both sides support. It must be lower. */
+  /** An upper limit for the API version. By default, the highest version that both sides support is used. */
   readonly version?: number;
   readonly timeoutMs?: number;
   /**
@@ -80,11 +80,14 @@ export class ClientConnection {
   #writes: Promise<void> = Promise.resolve();
   #correlationId = 0;
   #closed: unknown;
-  /** Why the connection accepts no new requests, while some still wait for their responses. */
+  /**
+   * Set when the connection is retired: the error with which new requests fail, while earlier requests still wait for
+   * their responses.
+   */
   #retired: unknown;
   /** The number of requests without a response. */
   #waiting = 0;
-  /** The running re-authentication, for which requests must wait (KIP-368). */
+  /** The re-authentication in progress, or null. New requests wait for it (KIP-368). */
   #renewing: Promise<void> | null = null;
   #renewal: Timer | undefined;
 
@@ -96,8 +99,8 @@ export class ClientConnection {
 
   /** Connects and agrees on versions. Rejects with `NetworkError` when the address does not answer. */
   static async open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
-    // The connect timeout also covers the first response. The operating system accepts connections even for a stopped
-    // process, so only a response shows that the process runs.
+    // Applies the connect timeout to the first response, too. The operating system accepts connections even for a
+    // frozen process, so only a response proves that the peer is running.
     const timeoutMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
     const stream = await options.network.connect(address, { timeoutMs });
     const connection = new ClientConnection(stream, address, options);
@@ -175,7 +178,7 @@ export class ClientConnection {
     }
   }
 
-  /** Logs in, and again before that login expires. */
+  /** Logs in, and schedules a re-authentication before the session expires. */
   async #logIn(login: ClientLogin, timeoutMs = this.#options.requestTimeoutMs): Promise<void> {
     const sessionMs = await logIn(login, (api, request) => {
       const known = this.versionsOf(api);
@@ -230,11 +233,14 @@ export class ClientConnection {
   #onTimeout(pending: Pending, late: NetworkError): void {
     if (this.#options.timesOutAlone !== true) return this.close(late);
     this.retire(late);
-    // The request keeps its place in the queue, because its response may still arrive before later responses.
+    // Rejects the request but leaves it in the pending queue, because responses are matched in order and its response
+    // may still arrive.
     pending.reject(late);
   }
 
-  /** An ApiVersions response to an unknown version is always encoded at version 0. */
+  /**
+   * Whether an ApiVersions response has the error UNSUPPORTED_VERSION. Such a response is always encoded at version 0.
+   */
   #isVersionRefusal(reader: ByteReader): boolean {
     const code = reader.readInt16();
     reader.position -= 2;

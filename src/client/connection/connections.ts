@@ -17,8 +17,8 @@ export class Connections {
     if (known !== undefined) {
       const connection = await known.catch(() => undefined);
       if (connection !== undefined && !connection.closed) return connection;
-      // Does not reconnect if the owner has closed this connection in the meantime, because the owner might never close
-      // a new connection.
+      // Throws instead of reconnecting if `close` was called for this name in the meantime. Nobody would close the new
+      // connection.
       if (!this.#opened.has(name)) throw new NetworkError("closed", "the connection was closed");
       if (this.#opened.get(name) === known) this.#opened.delete(name);
     }

@@ -4,8 +4,8 @@ import type { Address } from "../../platform/network/network.ts";
 import type { Timer, Timers } from "../../platform/platform.ts";
 
 /**
- * How long to wait for one address before trying the next one in parallel, in milliseconds (RFC 8305 section 5). A
- * machine that is down does not respond at all, and a full timeout for each would take seconds.
+ * How long to wait for one address before also trying the next one, in milliseconds (RFC 8305 section 5). A machine
+ * that is down never responds, so trying addresses strictly one by one would cost a full timeout each.
  */
 const NEXT_ATTEMPT_DELAY_MS = 250;
 

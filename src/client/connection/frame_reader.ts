@@ -8,7 +8,10 @@ import { type Connection, NetworkError } from "../../platform/network/network.ts
 
 /** The size of the read-ahead buffer. */
 const BUFFER_BYTES = 32 * 1024;
-/** The maximum allocation based on a frame length alone; more memory is added as bytes arrive. */
+/**
+ * Upper limit of memory that is allocated just because a frame's length field asks for it. Beyond that, the buffer
+ * grows only as bytes arrive.
+ */
 const TRUSTED_BYTES = 4 * 1024 * 1024;
 /** Frames of this size and more may reuse the buffer of an earlier one. */
 const LARGE_FRAME_BYTES = 64 * 1024;
@@ -18,8 +21,8 @@ export interface FrameReaderOptions {
   /** The longest frame that is accepted. */
   readonly maxFrameBytes: number;
   /**
-   * The number of buffers that large frames use in rotation. The bytes of a frame are then valid only until that many
-   * further frames have arrived. 0, the default, gives each frame its own buffer.
+   * If above 0, large frames reuse this many buffers in rotation. A frame's bytes are then valid only until that many
+   * further frames have arrived. With the default of 0, each frame has its own buffer.
    */
   readonly reusedFrames?: number;
 }
@@ -91,8 +94,8 @@ export class FrameReader {
   }
 
   /**
-   * The error for a closed stream. It says if no response came at all, because brokers respond to the first request of
-   * every accepted client, even before its login.
+   * Creates the error for a closed connection. The message says whether the server never responded at all. That means
+   * it rejected the client, because brokers answer the first request even before a login.
    */
   #endOfStream(): NetworkError {
     const when = this.#hasRead ? "" : " without a response";

@@ -9,13 +9,16 @@ import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import type { ClientLogin, RefusedMechanism } from "../../security/sasl/client_login.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 
-/** Sends a request ahead of the requests that wait for the login. */
+/** Sends a login request immediately, bypassing the requests that wait for the login to finish. */
 export type SendFirst = <A extends Api>(
   api: A,
   request: Encodable<A["request"]>,
 ) => Promise<Decoded<A["response"]>>;
 
-/** Resolves with the lifetime of the login, in milliseconds; 0 means unlimited. Rejects with {@link BrokerError}. */
+/**
+ * Performs the SASL login. Resolves with the session lifetime in milliseconds, where 0 means unlimited. Rejects with
+ * {@link BrokerError}.
+ */
 export async function logIn(login: ClientLogin, send: SendFirst, server?: Address): Promise<number> {
   const { mechanism } = login;
   const { errorCode, mechanisms } = await send(saslHandshake, { mechanism });
@@ -48,7 +51,10 @@ class MechanismError extends BrokerError {
   }
 }
 
-/** Whether a login can be retried with another mechanism. Throws {@link BrokerError} when a retry is not allowed. */
+/**
+ * If `error` says that the server does not support the SASL mechanism, lets `login` choose another one. Returns whether
+ * it did. Throws {@link BrokerError} if `login` refuses the offered mechanisms.
+ */
 export async function choosesAnother(
   login: ClientLogin,
   error: unknown,

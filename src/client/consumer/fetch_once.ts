@@ -13,7 +13,7 @@ import { defaultFetcherOptions } from "./options.ts";
 
 export interface FetchOnceOptions {
   readonly offset: number;
-  /** The most bytes, unless a single batch is larger. */
+  /** The maximum size of the response, unless a single batch is larger. */
   readonly maxBytes: number;
   /** How long the broker may wait for a first record, in milliseconds. By default it does not wait. */
   readonly maxWaitMs?: number;

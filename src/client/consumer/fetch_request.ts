@@ -7,15 +7,17 @@ import type { TopicPartition } from "../leaders.ts";
 import { isolationLevel } from "../offsets.ts";
 import type { FetcherOptions } from "./options.ts";
 
-/** The last version that names topics; later ones have their ids (KIP-516). */
+/** The last Fetch version that identifies topics by name. Later versions use topic ids (KIP-516). */
 const LAST_VERSION_WITH_NAMES = 12;
 
 /** A partition and its next offset. */
 export interface FetchPlace extends TopicPartition {
-  /** {@link ZERO_UUID} when unknown: the request then uses the name, whichever topic has that name. */
+  /**
+   * The topic id, or {@link ZERO_UUID} if it is unknown. In that case the request identifies the topic by name only.
+   */
   readonly topicId: string;
   readonly offset: number;
-  /** -1 when not known. */
+  /** The partition's current leader epoch; -1 if unknown. */
   readonly leaderEpoch: number;
   /**
    * The epoch of the last record before the offset, so that a new leader can check whether it has that record

@@ -13,11 +13,14 @@ import type { TopicPartition } from "../leaders.ts";
 
 /** A view of a record, valid until the next one is visited. */
 export type FetchedRecord = Pick<RecordCursor, "offset" | "key" | "value" | "headers"> & {
-  /** Milliseconds since 1970; -1 when it has none. */
+  /** The record's timestamp in milliseconds since 1970; -1 if it has none. */
   readonly timestamp: Long;
 };
 
-/** An aborted transaction: the records of its producer from an offset up to the marker are invisible. */
+/**
+ * An aborted transaction. Its producer's records from `firstOffset` up to the abort marker are hidden from
+ * read_committed consumers.
+ */
 export interface AbortedTransaction {
   readonly producerId: Long;
   readonly firstOffset: number;
@@ -25,12 +28,12 @@ export interface AbortedTransaction {
 
 export interface FetchedOptions {
   readonly records: Uint8Array;
-  /** The requested offset: a batch may begin before it. */
+  /** The offset that was requested. The first batch may begin before it. */
   readonly fromOffset: number;
   readonly highWatermark: number;
-  /** Where this reader's records end; the high watermark by default. */
+  /** The end of the offsets that this consumer may read. Default: the high watermark. */
   readonly endOffset?: number;
-  /** Null to read records of open and aborted transactions as well. */
+  /** The aborted transactions whose records are hidden; null to hide nothing (read_uncommitted). */
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
   /** Whether the records of `abortedTransactions` are visited too; see {@link FetchedRecords.isAborted}. */
   readonly keepsAborted?: boolean;
@@ -69,7 +72,7 @@ export class FetchedRecords implements TopicPartition {
     return this.#batches.length === 0;
   }
 
-  /** Whether every offset has a record outside of transactions. */
+  /** Whether the fetched offsets have no gaps, and none of the records is transactional. */
   get isDense(): boolean {
     let next = this.fromOffset;
     return !this.isEmpty && this.#batches.every((batch) => {
@@ -123,7 +126,7 @@ export class FetchedRecords implements TopicPartition {
     }
   }
 
-  /** {@link forEach} for a visitor that may have to wait. */
+  /** Like {@link forEach}, but `visit` may return a promise, which is awaited. */
   async forEachWaiting(visit: (record: FetchedRecord) => boolean | Promise<boolean>): Promise<void> {
     for (const batch of this.#visibleBatches()) {
       const cursor = new RecordCursor(batch);
@@ -142,7 +145,10 @@ export class FetchedRecords implements TopicPartition {
     }
   }
 
-  /** {@link forEach} in steps, for code that shares a thread with a broker. `what` names the steps in metrics. */
+  /**
+   * Like {@link forEach}, but yields to the event loop regularly, for code that shares a thread with a broker.
+   * `work.what` names this work in metrics.
+   */
   async forEachInSlices(
     visit: (record: FetchedRecord) => boolean | Promise<boolean>,
     work: Work,

@@ -27,13 +27,13 @@ import { answerFor, type FetchPlace, fetchRequestOf, type PartitionAnswer } from
 import { FetchedRecords } from "./fetched.ts";
 import { defaultFetcherOptions, type FetcherOptions } from "./options.ts";
 
-/** A partition that is read. */
+/** The fetch state of one partition. */
 interface Reading extends FetchPlace {
   topicId: string;
   offset: number;
   leaderEpoch: number;
   leaderId: number;
-  /** Set until a new leader has responded. */
+  /** The epoch that is sent so that a new leader checks for log divergence. Cleared once that leader has responded. */
   lastFetchedEpoch: number;
   /** The epoch of the last fetched batch. */
   fetchedEpoch: number;
@@ -46,7 +46,7 @@ interface Fetched {
   readonly records: FetchedRecords;
 }
 
-/** Marks that reading continues at another offset, after the records queued before this entry. */
+/** A queue entry that reports an offset reset. It is delivered after the records that were queued before it. */
 interface Reset {
   readonly reading: Reading;
   readonly from: number;
@@ -75,8 +75,8 @@ export class Fetcher {
   }
 
   /**
-   * Starts to read a partition at `offset`. If `fetchedEpoch`, the epoch of the preceding record, is given, the leader
-   * reports whether it has that record.
+   * Starts reading a partition at `offset`. `fetchedEpoch` is the leader epoch of the preceding record; if it is given,
+   * the leader checks that its log has not diverged.
    */
   add({ topic, partition }: TopicPartition, offset: number, fetchedEpoch = -1): void {
     const known = this.#cluster.known(topic);
@@ -158,7 +158,7 @@ export class Fetcher {
     if (needsLeaders) this.#findLeaders();
   }
 
-  /** Fetches from one broker as long as it leads a partition of this fetcher. */
+  /** Fetches from one broker in a loop, as long as that broker leads any partition of this fetcher. */
   async #askBroker(brokerId: number): Promise<void> {
     const { timers } = this.#cluster.options;
     try {
@@ -230,7 +230,8 @@ export class Fetcher {
     if (records.isEmpty) throw new DecodeError(`read ${keyOf(reading)}: the response has no complete batch`);
     reading.offset = records.nextOffset;
     reading.fetchedEpoch = records.leaderEpoch;
-    // Moves partitions with records to the end of the order, because a full response may omit the last partitions.
+    // Moves this partition to the end of the fetch order, so that others do not starve: a full response omits the
+    // partitions listed last.
     this.#readings.delete(keyOf(reading));
     this.#readings.set(keyOf(reading), reading);
     this.#queue.pushLast({ reading, records });
@@ -248,8 +249,8 @@ export class Fetcher {
   }
 
   /**
-   * Continues at the log start, because the offset is out of range or belongs to an earlier topic. Returns false if the
-   * log start is not available yet, because a broker may not know a new topic.
+   * Resets a partition to its log start offset, after the offset was out of range or the topic was recreated. Returns
+   * false if that lookup must be retried, for example because a broker does not know the new topic yet.
    */
   async #reset(reading: Reading): Promise<boolean> {
     const { isolation } = this.#options;
@@ -265,8 +266,8 @@ export class Fetcher {
   }
 
   /**
-   * Continues at another offset. Callers of {@link next} are notified only after they have received the records that
-   * were fetched earlier.
+   * Moves a partition's fetch position to `to`. `onReset` is called only after {@link next} has returned the records
+   * that were fetched earlier.
    */
   #continueAt(reading: Reading, to: number): void {
     this.#queue.pushLast({ reading, from: reading.offset, to });
@@ -315,7 +316,8 @@ export class Fetcher {
         // The topic was deleted and created again, so reading restarts at its beginning.
         if (isAnother && !await this.#reset(reading)) continue;
         reading.topicId = topic.topicId;
-        // A partition without a leader does not count as an outage of all brokers, because a broker has responded.
+        // Clears the outage timer: although the partition has no leader, a broker has responded, so the cluster is
+        // reachable.
         if (found.leaderId < 0) this.#failingSinceMs = null;
         reading.leaderId = found.leaderId;
         reading.leaderEpoch = found.leaderEpoch;

@@ -17,11 +17,14 @@ export interface FetcherOptions {
   readonly retryBackoffMs: number;
   /** How long all brokers may be unreachable before reading fails, in milliseconds. */
   readonly outageTimeoutMs: number;
-  /** Whether reading waits for a deleted topic to be created again; otherwise that is an error. */
+  /**
+   * Decides what happens when a topic is deleted: true waits for the topic to be created again, false fails with an
+   * error.
+   */
   readonly mayVanish?: (topic: string) => boolean;
   /**
-   * Called when an offset was out of range and reading continues at another offset. The call comes after the earlier
-   * records were returned.
+   * Called when an offset was out of range, and reading continues at `to` instead. The call comes after all earlier
+   * records have been returned.
    */
   readonly onReset?: (place: TopicPartition, from: number, to: number) => void;
 }

@@ -37,8 +37,8 @@ export async function startingPoints(
   const [starts, ends, found] = await Promise.all([
     at(EARLIEST),
     at(LATEST),
-    // Uses 0 for a negative time, because negative times have special meanings in ListOffsets. No record is older than
-    // 1970.
+    // Replaces a negative time by 0, because ListOffsets gives negative timestamps special meanings. No record is older
+    // than 1970.
     position.at === "time" ? at(position.timestampMs < 0 ? 0 : position.timestampMs) : [],
   ]);
   const points = partitions.map(({ topic, partition }, index) => {

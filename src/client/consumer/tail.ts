@@ -12,14 +12,14 @@ import { fetchOnce } from "./fetch_once.ts";
 import type { FetchedRecords } from "./fetched.ts";
 import type { StartingPoint } from "./positions.ts";
 
-/** The most bytes of one fetch. */
+/** The maximum size of one fetch, in bytes. */
 const PIECE_BYTES = 262_144;
 /**
- * The read limits for finding tails: `all` is the maximum for all partitions together, and `each` is the minimum
- * allowance of one partition.
+ * Limits the bytes read in the search for the last N records. The partitions share `all` equally, but each may read at
+ * least `each`.
  */
 const MAX_BYTES = { all: 33_554_432, each: 1_048_576 } as const;
-/** How many times the search goes further back, each time by twice as many offsets. */
+/** Upper limit of backward steps in the search. Each step covers twice as many offsets as the previous one. */
 const MAX_STEPS = 8;
 /** The minimum number of offsets in the first step back. */
 const FIRST_STEP = 100;
@@ -33,13 +33,13 @@ interface TailOptions {
 }
 
 interface SearchOptions extends TailOptions {
-  /** How much may be read of the partition. */
+  /** The maximum number of bytes to read from the partition. */
   readonly maxBytes: number;
 }
 
 /**
- * Moves each point to the first of the last `count` visible records. Each input point is `count` offsets before the
- * end.
+ * Corrects each starting point so that `count` visible records follow it. Each input point is only an estimate: `count`
+ * offsets before the end.
  */
 export async function withTails(
   cluster: Cluster,
@@ -63,8 +63,8 @@ export async function withTails(
 }
 
 /**
- * Finds the offset at which the tail begins. The tail may be shorter than requested if its records are not found within
- * the limits or cannot be read.
+ * Finds the offset of the first of the last `count` records. Fewer records may follow that offset if the search hits
+ * its limits or cannot read the partition.
  */
 async function tailOffset(
   cluster: Cluster,
@@ -87,7 +87,8 @@ async function tailOffset(
     }
     return from;
   } catch (error) {
-    // Falls back to `from`, because a user who may trim a topic or reset a group may lack the permission to read.
+    // Returns the best offset so far if reading fails. For example, a user may be allowed to trim a topic or reset a
+    // group, but not to read records.
     if (error instanceof BrokerError || error instanceof DecodeError) return from;
     throw error;
   }
@@ -99,9 +100,9 @@ class Tail {
   readonly #place: TopicPartition;
   readonly #options: SearchOptions;
   #bytes = 0;
-  /** How many of the wanted records are before the part that was read. */
+  /** How many of the wanted records have not been found yet. */
   missing: number;
-  /** The first of the wanted records, once none is missing. */
+  /** The offset of the first wanted record; null until all of them are found. */
   first: number | null = null;
 
   constructor(cluster: Cluster, place: TopicPartition, options: SearchOptions) {
@@ -112,8 +113,8 @@ class Tail {
   }
 
   /**
-   * Whether every offset from `from` to `to` has a record. For a long tail, only the first part is checked. Most topics
-   * have no gaps, and this avoids reading them twice.
+   * Checks whether the offsets from `from` to `to` have no gaps. Of a long range it checks only the beginning. This
+   * shortcut avoids reading the range twice, because most topics have no gaps.
    */
   async beginsDense(from: number, to: number): Promise<boolean> {
     for (let next = from; next < to && this.#bytes < PIECE_BYTES;) {
@@ -140,7 +141,7 @@ class Tail {
       });
       if (offsets.length > 2 * this.missing) offsets = offsets.slice(-this.missing);
       next = fetched.nextOffset;
-      // In a broker's process, yield to other requests.
+      // Yields to the event loop, because this code may run inside a broker that has other requests to serve.
       await this.#cluster.options.timers.yield();
     }
     if (offsets.length >= this.missing) this.first = offsets.at(-this.missing)!;

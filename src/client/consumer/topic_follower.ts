@@ -1,4 +1,4 @@
-/** Follows a state that is stored in a topic with one partition, such as `_schemas`. */
+/** Keeps an in-memory state up to date from a topic with one partition, such as `_schemas`. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
@@ -7,10 +7,10 @@ import { EARLIEST, findOffsets } from "../offsets.ts";
 import { fetchOnce } from "./fetch_once.ts";
 import type { FetchedRecords } from "./fetched.ts";
 
-/** The most bytes of one fetch. */
+/** The maximum size of one fetch, in bytes. */
 const PIECE_BYTES = 4_194_304;
 
-/** The state that the records build. */
+/** The in-memory state that is built by applying the topic's records. */
 export interface TopicState {
   /** Empties the state. Called when the topic was created again, or when records were deleted before they were read. */
   clear(): void;
@@ -46,7 +46,7 @@ export class TopicFollower {
     }
   }
 
-  /** Whether these were the last records. */
+  /** Fetches and applies the next records. Returns true if the end of the topic was reached. */
   async #readPiece(cluster: Cluster, maxWaitMs: number): Promise<boolean> {
     const place = { topic: this.#topic, partition: 0 };
     let fetched: FetchedRecords;
@@ -65,7 +65,8 @@ export class TopicFollower {
     }
     const topicId = cluster.known(this.#topic)?.topicId ?? null;
     if (topicId !== this.#topicId) {
-      // The topic was deleted and created again, unless this is the first read.
+      // A changed topic id means that the topic was recreated, so reading starts again. On the first read the id only
+      // becomes known, and the fetched records are valid.
       const hasBegun = this.#nextOffset > 0;
       this.#restart(topicId, 0);
       if (hasBegun) return false;

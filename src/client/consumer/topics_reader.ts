@@ -32,7 +32,7 @@ export class TopicsReader {
     this.#lookups = new Repeater(cluster.options.timers, () => this.#lookUpPartitions());
   }
 
-  /** Like `Fetcher.next`. */
+  /** Waits for the next records of any partition, as `Fetcher.next` does. */
   async next(): Promise<FetchedRecords | null> {
     if (this.#begun.size === 0) {
       await this.#addPartitions(this.#options.startAt);

@@ -1,6 +1,6 @@
 /**
- * One member of a group with the consumer protocol (KIP-848). Its heartbeats receive the assignment, and report to the
- * coordinator which partitions it has given up. For its consumer, each new assignment is a cooperative rebalance.
+ * One member of a group that uses the consumer protocol (KIP-848). Its heartbeats receive the assignment, and tell the
+ * coordinator which partitions it has released. The consumer sees each new assignment as a cooperative rebalance.
  */
 
 import { asError, messageOf } from "../../core/errors.ts";
@@ -40,15 +40,18 @@ export class ConsumerMembership implements GroupMembership {
   readonly #pauses = new HeartbeatPauses();
   readonly #news = new Gate();
   /**
-   * The coordinator's last assignment, the last assignment that the consumer received, and the assignment that the
-   * consumer has applied.
+   * Three stages of the assignment: `#target` is the coordinator's latest, `#given` was passed to the consumer, and
+   * `#reconciled` was applied by the consumer.
    */
   #target = NOTHING;
   #given = NOTHING;
   #reconciled = NOTHING;
-  /** Why the last heartbeat had no response, or null. */
+  /** The error of the last heartbeat if it got no response; otherwise null. */
   #outage: unknown = null;
-  /** Pauses heartbeats until {@link join}, because the consumer may still be reading partitions that it has lost. */
+  /**
+   * While true, no heartbeats are sent until {@link join} is called, because the consumer may still be reading
+   * partitions that it has lost.
+   */
   #isPaused = true;
   #hasLeft = false;
 
@@ -61,7 +64,10 @@ export class ConsumerMembership implements GroupMembership {
     this.#heartbeats = new Repeater(timers, () => this.#beat().finally(() => this.#news.open()));
   }
 
-  /** The coordinator decides about rebalances, so this only sends the subscription sooner. */
+  /**
+   * Sends the next heartbeat, with the current subscription, immediately. In this protocol only the coordinator starts
+   * a rebalance.
+   */
   requestRejoin(): void {
     if (this.generationId !== NO_GENERATION) void this.#heartbeats.run();
   }
@@ -114,8 +120,8 @@ export class ConsumerMembership implements GroupMembership {
     const { coordinator, cluster, options: { groupId, groupInstanceId: instanceId } } = this.#parts;
     const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
     const request = { groupId, memberId: this.memberId, instanceId, memberEpoch };
-    // A member without a generation does not retry its leave request. A first heartbeat in flight may already have
-    // added the member, but that is not worth a retry.
+    // Sends the leave request only once if the member has no epoch yet. Its first heartbeat may have added it to the
+    // group, but that case is not worth retries.
     const timeoutMs = this.generationId === NO_GENERATION ? 0 : LEAVE_TIMEOUT_MS;
     try {
       await coordinator.ask(consumerGroupHeartbeat, request, {
@@ -127,7 +133,7 @@ export class ConsumerMembership implements GroupMembership {
     }
   }
 
-  /** Resolves with the pause before the next heartbeat; with null while the consumer must join first. */
+  /** Sends one heartbeat. Resolves with the delay until the next one, or with null if the consumer must join first. */
   async #beat(): Promise<number | null> {
     const { cluster, isAlive, onAttention, options } = this.#parts;
     if (this.generationId !== NO_GENERATION && !isAlive()) {
@@ -156,7 +162,10 @@ export class ConsumerMembership implements GroupMembership {
     }
   }
 
-  /** Every heartbeat has all fields, so that a lost response loses no assignment. */
+  /**
+   * Sends a heartbeat with all fields, not only the changed ones, so that the assignment is repeated if a response is
+   * lost.
+   */
   #send() {
     const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;
     // Partitions count as owned once the consumer has received the assignment, because it may begin to read them at
@@ -176,7 +185,10 @@ export class ConsumerMembership implements GroupMembership {
     }, { timeoutMs: 0 });
   }
 
-  /** Makes an assignment the target. If some topic ids are not known yet, omits these topics and returns false. */
+  /**
+   * Stores a new assignment as the target. Omits topics whose ids cannot be resolved to names yet, and then returns
+   * false.
+   */
   async #take(assigned: readonly AssignedTopic[], losses: number): Promise<boolean> {
     const { cluster, onAttention } = this.#parts;
     const nameOf = (id: string) =>

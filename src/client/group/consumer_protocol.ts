@@ -16,7 +16,7 @@ import {
 
 /** The JoinGroup protocol type that consumers of all languages use. */
 export const CONSUMER_PROTOCOL = "consumer";
-/** The generation of a member that has never joined a generation. */
+/** The generation id of a member that has not joined the group yet. */
 export const NO_GENERATION = -1;
 
 /** Partitions of some topics, by the topic's name. */
@@ -28,7 +28,7 @@ export interface Subscription {
   /** Data of the member's assignor. */
   readonly userData: Uint8Array | null;
   readonly owned: TopicPartitions;
-  /** The generation in which it got its partitions; -1 for none. */
+  /** The generation in which the member got its `owned` partitions; -1 for none. */
   readonly generationId: number;
   readonly rackId: string | null;
 }
@@ -100,12 +100,18 @@ export function encodeAssignment(
   return writer.toBytes();
 }
 
-/** Decodes the partitions of a member; no bytes mean none. Throws {@link DecodeError} for invalid bytes. */
+/**
+ * Decodes the partitions that are assigned to a member. Empty bytes mean no partitions. Throws {@link DecodeError} for
+ * invalid bytes.
+ */
 export function decodeAssignment(bytes: Uint8Array): TopicPartitions {
   return bytes.length === 0 ? new Map() : grouped(readAssignment(bytes).assignedPartitions);
 }
 
-/** The data of the leader's assignor in an assignment. Throws {@link DecodeError} for invalid bytes. */
+/**
+ * Returns the user data that the leader's assignor put into an assignment. Throws {@link DecodeError} for invalid
+ * bytes.
+ */
 export function userDataOf(assignment: Uint8Array): Uint8Array | null {
   return assignment.length === 0 ? null : readAssignment(assignment).userData;
 }
@@ -132,7 +138,7 @@ function listed(partitions: TopicPartitions): Listed[] {
   return topics.map(([topic, indexes]) => ({ topic, partitions: [...indexes].sort((a, b) => a - b) }));
 }
 
-/** The same topic may be named twice. */
+/** Converts a list of topics to a map. Entries for the same topic are merged, because a list may name a topic twice. */
 function grouped(topics: readonly Listed[]): TopicPartitions {
   const found = new Map<string, readonly number[]>();
   for (const { topic, partitions } of topics) {

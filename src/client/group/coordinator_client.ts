@@ -1,7 +1,7 @@
 /**
- * Sends requests to the coordinator of a group or transactional id: finds the broker, and looks it up again when it
- * has moved. Members have connections of their own, because a waiting JoinGroup or Fetch would delay everything
- * behind it.
+ * Sends requests to the coordinator of a group or transactional id. It finds the coordinator, and looks it up again
+ * when it has moved. Group members use their own connections, because a waiting JoinGroup or Fetch would delay all
+ * requests behind it.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -15,7 +15,10 @@ import type { ClientConnection } from "../connection/connection.ts";
 import { Connections } from "../connection/connections.ts";
 import { BrokerError, isConnectionError, mustSucceed, UnreachableError } from "../errors.ts";
 
-/** Requests of one lane wait for each other; lanes are independent. */
+/**
+ * Names one of the separate connections to the coordinator. Requests on one lane are answered in order, and do not
+ * delay the other lane.
+ */
 export type Lane = "membership" | "offsets";
 
 /** The options of a request to the coordinator. */
@@ -26,13 +29,13 @@ export interface AskOptions<R> {
    * used.
    */
   readonly errorOf?: (response: R) => number;
-  /** Further temporary errors after which the request is repeated. */
+  /** Additional error codes that count as temporary, so that the request is retried. */
   readonly passing?: ReadonlySet<number>;
-  /** How long one request may take, in milliseconds; the cluster's request timeout when left out. */
+  /** The timeout of one request, in milliseconds. Default: the cluster's request timeout. */
   readonly requestTimeoutMs?: number;
   /** How long to keep retrying, in milliseconds. Defaults to the timeout of one request. */
   readonly timeoutMs?: number;
-  /** A version to use instead of the highest version that both sides support. It must be lower. */
+  /** An upper limit for the API version. By default, the highest version that both sides support is used. */
   readonly version?: number;
 }
 
@@ -45,7 +48,10 @@ const moved: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
 ]);
 
-/** A coordinator returns its own error for every item of a request, so the first error is enough. */
+/**
+ * Returns the top-level error code of a response, or else that of its first item. One item is enough, because a
+ * coordinator-level error is repeated for every item.
+ */
 export function errorIn(response: unknown): number {
   if (typeof response !== "object" || response === null) return ErrorCode.NONE;
   if ("errorCode" in response) return response.errorCode as number;
@@ -57,14 +63,17 @@ export class CoordinatorClient {
   readonly #key: string;
   readonly #kind: keyof typeof KEY_TYPES;
   readonly #isShared: boolean;
-  /** By lane. */
+  /** One connection to the coordinator for each lane. */
   readonly #connections: Connections;
-  /** How many times each lane was abandoned. */
+  /** Counts the calls of `abandon` for each lane, so that a running request notices that it must not be retried. */
   readonly #abandoned = { membership: 0, offsets: 0 };
   #coordinator: (Address & { readonly nodeId: number }) | null = null;
   #closed = false;
 
-  /** `shared`: uses the connections of the cluster, for requests that never wait. */
+  /**
+   * With the option `shared`, uses the cluster's connections instead of its own. That suits requests that the
+   * coordinator answers at once.
+   */
   constructor(
     cluster: Cluster,
     key: string,
@@ -77,7 +86,7 @@ export class CoordinatorClient {
     this.#isShared = options.shared ?? false;
   }
 
-  /** The coordinator, if known; otherwise -1. */
+  /** The coordinator's node id; -1 if it is not known. */
   get nodeId(): number {
     return this.#coordinator?.nodeId ?? -1;
   }
@@ -158,7 +167,7 @@ export class CoordinatorClient {
       keyType: KEY_TYPES[this.#kind],
       coordinatorKeys: [this.#key],
     });
-    // Up to version 3 the response has a single result and no list.
+    // Up to version 3, a FindCoordinator response has a single result instead of a list.
     const found = response.coordinators?.[0] ?? response;
     const { errorCode = ErrorCode.NONE, errorMessage = null, nodeId = -1, host = "", port = -1 } = found;
     mustSucceed(`find the coordinator of ${this.#kind} "${this.#key}"`, { errorCode, errorMessage });

@@ -28,7 +28,7 @@ import {
 import { alterStartOffsets, fetchStartOffsets, SHARE_PROTOCOL } from "./start_offsets.ts";
 import { topologyIn } from "./told_topology.ts";
 
-/** The requests that describe groups whose partitions the broker assigns, by the type of the group. */
+/** The describe API for each group type in which the broker assigns the partitions. */
 const describeApis = { consumer: consumerGroupDescribe, share: shareGroupDescribe } as const;
 type AssignedType = keyof typeof describeApis;
 type AssignedGroup = Decoded<(typeof describeApis)[AssignedType]["response"]>["groups"][number];
@@ -37,10 +37,12 @@ type AssignedGroup = Decoded<(typeof describeApis)[AssignedType]["response"]>["g
 export interface GroupListing {
   readonly groupId: string;
   readonly state: string;
-  /** "classic", "consumer" (KIP-848), "share" and others; empty when an old broker does not report the type. */
+  /**
+   * The group type: "classic", "consumer" (KIP-848), "share" or another. Empty if the broker is too old to report it.
+   */
   readonly type: string;
   readonly protocolType: string;
-  /** The broker that coordinates it. */
+  /** The id of the broker that coordinates the group. */
   readonly coordinator: number;
 }
 
@@ -49,16 +51,19 @@ export interface GroupMember {
   readonly groupInstanceId: string | null;
   readonly clientId: string;
   readonly host: string;
-  /** Null if the group is not a consumer group, or if its leader wrote the assignment in another format. */
+  /**
+   * The member's partitions. Null if the group is not a consumer group, or if its leader wrote the assignment in an
+   * unknown format.
+   */
   readonly assigned: TopicPartitions | null;
 }
 
 export interface GroupDescription {
   readonly groupId: string;
-  /** "Dead" when the group does not exist. */
+  /** The state of the group; "Dead" if the group does not exist. */
   readonly state: string;
   readonly protocolType: string;
-  /** The assignor in force; empty while the group is not stable. */
+  /** The name of the group's assignor; empty while the group is not stable. */
   readonly protocol: string;
   readonly coordinator: number;
   readonly members: readonly GroupMember[];
@@ -76,7 +81,7 @@ export interface ListGroupsOptions {
   readonly onUnreachable?: (brokerId: number) => void;
 }
 
-/** The groups of all brokers, in the order of their names. */
+/** Lists the groups of all brokers, sorted by name. */
 export async function listGroups(
   cluster: Cluster,
   options: ListGroupsOptions = {},
@@ -93,7 +98,7 @@ export async function listGroups(
       return [];
     }
   }));
-  // Filters here too, because brokers before KIP-518 ignore the filter.
+  // Also filters by state in the client, because brokers before KIP-518 ignore the filter in the request.
   const wanted = new Set(states.map((state) => state.toLowerCase()));
   return found.flat()
     .filter(({ state }) => wanted.size === 0 || state === "" || wanted.has(state.toLowerCase()))
@@ -119,7 +124,7 @@ async function listAt(
   }));
 }
 
-/** Describes one group and changes its positions. */
+/** Admin operations on one group: describe it, read and set its offsets, and delete it. */
 export class GroupAdmin {
   readonly #cluster: Cluster;
   readonly #groupId: string;
@@ -131,7 +136,7 @@ export class GroupAdmin {
     this.#coordinator = new CoordinatorClient(cluster, groupId, { shared: true });
   }
 
-  /** Throws {@link BrokerError} when the coordinator refuses. */
+  /** Describes the group, whatever its type. Throws {@link BrokerError} if the coordinator rejects the request. */
   async describe(): Promise<GroupDescription> {
     const { groups } = await this.#coordinator.ask(describeGroupsApi, { groups: [this.#groupId] });
     const group = groups[0]!;
@@ -147,7 +152,10 @@ export class GroupAdmin {
     return { ...classicGroupOf(group, this.#coordinator.nodeId), ...isMissing && { state: DEAD } };
   }
 
-  /** Null when there is no group of this type under this id, or the broker does not know the type. */
+  /**
+   * Describes the group with the API for `type`. Returns null if the group is not of that type, or the broker does not
+   * support that API.
+   */
   async #describeAs(type: AssignedType): Promise<GroupDescription | null> {
     const asked = { groupIds: [this.#groupId], includeAuthorizedOperations: false };
     let group: AssignedGroup;

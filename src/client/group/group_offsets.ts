@@ -25,11 +25,17 @@ export interface CommittedOffset extends TopicPartition {
   readonly offset: Long;
   readonly leaderEpoch: number;
   readonly metadata: string;
-  /** Only in a share group, where `offset` is the start offset: the number of unfinished records. */
+  /**
+   * For a share group, the number of unfinished records; `offset` is then the group's start offset. Not set for other
+   * groups.
+   */
   readonly lag?: number;
 }
 
-/** The member that commits. Without member and generation a commit is only possible while the group has no members. */
+/**
+ * Identifies the member that commits offsets. A commit without member id and generation succeeds only while the group
+ * has no members.
+ */
 export interface Committer {
   readonly groupId: string;
   readonly memberId: string;
@@ -42,11 +48,14 @@ export interface CommitResult extends TopicPartition {
   readonly errorCode: number;
 }
 
-/** The last versions that name topics; later ones have their ids (KIP-848). */
+/**
+ * The last versions of OffsetCommit and OffsetFetch that identify topics by name. Later versions use topic ids
+ * (KIP-848).
+ */
 const COMMIT_VERSION = 9;
 const FETCH_VERSION = 9;
 
-/** The offsets in request format, for commits inside and outside of a transaction. */
+/** Groups offsets by topic, in the format of OffsetCommit and TxnOffsetCommit requests. */
 export function topicsOf(offsets: readonly OffsetToCommit[]) {
   return requestTopics(offsets, ({ partition, offset, leaderEpoch, metadata }) => ({
     partitionIndex: partition,
@@ -125,16 +134,16 @@ async function fetchOnce(
     version: FETCH_VERSION,
     timeoutMs,
   });
-  // Up to version 7 there is a single group and no list.
+  // Up to version 7, an OffsetFetch response has a single group instead of a list.
   const group = response.groups?.[0] ?? { ...response, topics: response.topics ?? [] };
   mustSucceed(`fetch the committed offsets of group "${groupId}"`, group);
   return offsetsIn(group.topics);
 }
 
 /**
- * Fetches the committed offsets of several groups of one coordinator in one request (KIP-709). After a temporary error,
- * or on an older broker, a group is missing from the map; use {@link fetchOffsets} for it. A group whose request is
- * rejected has no offsets.
+ * Fetches the committed offsets of several groups from their common coordinator in one request (KIP-709). A group is
+ * missing from the result after a temporary error or on an older broker; call {@link fetchOffsets} for it. After a
+ * permanent error, the group has an empty list.
  */
 export async function fetchOffsetsOfGroups(
   cluster: Cluster,

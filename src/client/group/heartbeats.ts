@@ -22,8 +22,8 @@ export class HeartbeatPauses {
   #failures = 0;
 
   /**
-   * A member that waits for its first partitions sends its next heartbeat sooner, because only a heartbeat response can
-   * deliver them.
+   * Returns the pause after a successful heartbeat. It is shorter than `intervalMs` while the member waits for
+   * partitions, because they arrive only in a heartbeat response.
    */
   after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
     this.#failures = 0;
@@ -32,7 +32,10 @@ export class HeartbeatPauses {
     return intervalMs;
   }
 
-  /** Warns only once the back-off has reached its maximum. A new or moving coordinator responds sooner than that. */
+  /**
+   * Returns the back-off after a failed heartbeat. Logs a warning only once the back-off has reached its maximum,
+   * because a short outage is normal when a coordinator starts or moves.
+   */
   afterFailure(logger: Logger, error: unknown): number {
     const pauseMs = FIRST_PAUSE_MS * 2 ** this.#failures++;
     if (pauseMs < MAX_RETRY_PAUSE_MS) return pauseMs;
@@ -40,7 +43,7 @@ export class HeartbeatPauses {
     return MAX_RETRY_PAUSE_MS;
   }
 
-  /** A pause that grows with each call. */
+  /** Returns a short pause that grows with each call, up to `maxMs`. */
   short(maxMs = MAX_RETRY_PAUSE_MS): number {
     return this.#shortMs = Math.min(this.#shortMs * GROWTH, maxMs);
   }

@@ -13,9 +13,9 @@ import { GroupAdmin, type GroupDescription, type GroupListing } from "./group_ad
 import { SHARE_PROTOCOL } from "./start_offsets.ts";
 import { flatten, keyOf } from "./topic_partitions.ts";
 
-/** A partition with a committed offset, or that a member reads. */
+/** The lag of a group in one partition that has a committed offset or is assigned to a member. */
 export interface PartitionLag extends TopicPartition {
-  /** Null when nothing is committed. */
+  /** The group's committed offset; null if there is none. */
   readonly committedOffset: Long | null;
   /** The end of the partition; null when the partition is deleted or no leader answers. */
   readonly endOffset: number | null;
@@ -26,8 +26,8 @@ export interface PartitionLag extends TopicPartition {
   readonly lag: number | null;
   readonly metadata: string;
   /**
-   * The member that currently reads the partition. Null if there is none. Also null in a share group, where there may
-   * be many.
+   * The member that currently reads the partition, or null. Always null in a share group, where many members may read
+   * one partition.
    */
   readonly memberId: string | null;
 }
@@ -102,8 +102,8 @@ export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]):
 }
 
 /**
- * Returns no offsets if the request fails. The group may have been deleted, or the user may lack the permission to see
- * its offsets.
+ * Fetches a group's committed offsets, or returns none if the request fails. The group may have been deleted, or the
+ * user may not be authorized to see its offsets.
  */
 async function committedOrNothing(
   cluster: Cluster,

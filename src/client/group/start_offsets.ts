@@ -8,7 +8,7 @@ import { partitionsByTopic, requestTopics, type TopicPartition } from "../leader
 import type { CoordinatorClient } from "./coordinator_client.ts";
 import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offsets.ts";
 
-/** The type, and the protocol type, of a share group. */
+/** The string that is both the group type and the protocol type of a share group. */
 export const SHARE_PROTOCOL = "share";
 
 /**

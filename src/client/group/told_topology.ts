@@ -1,13 +1,14 @@
 /**
- * The topology of a stream program, as text. The group leader adds it to the user data of one member's assignment, so
- * that clients that describe the group can read it. Other assignors put other data in that field.
+ * Reads the topology description of a stream program from its group's assignments. The group leader puts it in the user
+ * data of one member's assignment, so that any client that describes the group can read it. Other assignors use that
+ * field for other data.
  */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { userDataOf } from "./consumer_protocol.ts";
 
-/** A part of the JSON that assignors of streams send to a member. */
+/** The topology field of the JSON user data that the stream assignor sends to a member. */
 export interface ToldTopology {
   readonly topology?: string;
 }

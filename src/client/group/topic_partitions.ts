@@ -25,7 +25,7 @@ export function flatten(partitions: TopicPartitions): TopicPartition[] {
   return [...partitions].flatMap(([topic, indexes]) => indexes.map((partition) => ({ topic, partition })));
 }
 
-/** The name of a partition, also for keys of maps. */
+/** Returns `topic-partition`, which is used as a partition's name in messages and as its key in maps. */
 export function keyOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
 }

@@ -1,4 +1,4 @@
-/** A batch of records for one partition, from the first record to the broker's response. */
+/** A producer's batch of records for one partition. It lives from its first record until the broker's response. */
 
 import type { Long } from "../../core/bytes/long.ts";
 import { assert } from "../../core/assert.ts";
@@ -8,10 +8,10 @@ import type { CompressionName } from "../../records/compression/codec.ts";
 import { RecordCursor } from "../../records/record.ts";
 import type { ProducerRecord, RecordCallback } from "./options.ts";
 
-/** The maximum size of a record's length, attributes, deltas and counts, in bytes. */
+/** Upper limit of a record's overhead in a batch, in bytes: its length, attributes, deltas and counts. */
 const RECORD_OVERHEAD_BYTES = 36;
 
-/** The most bytes that a record takes in a batch before compression. */
+/** Returns an upper bound of a record's size in a batch, before compression. */
 export function recordBytes(record: ProducerRecord): number {
   let bytes = RECORD_OVERHEAD_BYTES + (record.key?.length ?? 0) + (record.value?.length ?? 0);
   for (const { key, value } of record.headers ?? []) bytes += 10 + key.length * 3 + (value?.length ?? 0);
@@ -28,20 +28,20 @@ export interface Sequence {
 export class ProducerBatch {
   readonly topic: string;
   readonly partition: number;
-  /** When its first record came, on the monotonic clock. */
+  /** When the batch's first record was added, on the monotonic clock. */
   readonly createdMs: number;
-  /** The position of this batch among its partition's batches. */
+  /** A number that increases with each new batch. It defines the order of a partition's batches. */
   readonly createdOrder: number;
   count = 0;
-  /** How many times it was sent without success. */
+  /** How many attempts to send the batch have failed. */
   attempts = 0;
-  /** Set when an idempotent producer first sends it. */
+  /** The producer id, epoch and first sequence number. Set when an idempotent producer first sends the batch. */
   sequence: Sequence | null = null;
   /** Whether the last attempt may have stored the batch, although no response confirmed it. */
   mayBeStored = false;
   /** The error of the last attempt. */
   lastError: Error | null = null;
-  /** One entry for each record. Null until a record has a callback. */
+  /** The callback of each record, by its index in the batch. Null as long as no record has a callback. */
   callbacks: (RecordCallback | undefined)[] | null = null;
   #builder: BatchBuilder | null;
   #bytes: Uint8Array<ArrayBuffer> | null = null;
@@ -57,12 +57,12 @@ export class ProducerBatch {
     this.#builder = builder;
   }
 
-  /** Whether more records may come. */
+  /** Whether the batch still accepts records. */
   get isOpen(): boolean {
     return this.#builder !== null;
   }
 
-  /** Its size in memory. */
+  /** The size of the batch in memory, in bytes. */
   get sizeBytes(): number {
     return this.#bytes?.length ?? this.#builder?.uncompressedBytes ?? 0;
   }
@@ -125,7 +125,7 @@ export class ProducerBatch {
   }
 }
 
-/** The sequence `count` records after `base`; it wraps from 2^31-1 to 0. */
+/** Returns the sequence number `count` records after `base`. It wraps from 2^31-1 to 0. */
 export function sequenceAfter(base: number, count: number): number {
   return (base + count) % 2147483648;
 }

@@ -6,7 +6,7 @@ import type { Cluster } from "../cluster.ts";
 import { isRetriable, mustSucceed } from "../errors.ts";
 import type { ProducerIdentity } from "./queue.ts";
 
-/** Why there is no identity yet. */
+/** The reason why a producer id could not be obtained. */
 export interface IdentityFailure {
   readonly reason: Error;
   /** Whether a retry will not help. */
@@ -28,7 +28,7 @@ export class IdentitySource {
     this.#current = given;
   }
 
-  /** Null while there is none. */
+  /** The producer's id and epoch; null if it has none yet. */
   get current(): ProducerIdentity | null {
     return this.#current;
   }
@@ -38,7 +38,7 @@ export class IdentitySource {
     return this.#isWanted;
   }
 
-  /** Requests a new id, because the epochs of the old one are used up. */
+  /** Marks that a new producer id is needed, because the old id has reached its maximum epoch. */
   renew(): void {
     this.#isWanted = true;
   }

@@ -6,19 +6,19 @@ import type { Cluster } from "../cluster.ts";
 import { MissingTopics } from "../missing_topics.ts";
 import type { PartitionQueue } from "./queue.ts";
 
-/** The highest age of metadata while records are sent (metadata.max.age.ms), in milliseconds. */
+/** Metadata older than this is refreshed while records are sent, in milliseconds (Kafka's metadata.max.age.ms). */
 const METADATA_MAX_AGE_MS = 300_000;
 
 export interface LookupOptions {
   /** The first back-off after a failure, in milliseconds. */
   readonly retryBackoffMs: number;
-  /** Leaders or partitions may have changed. */
+  /** Called after a metadata refresh, because leaders or partitions may have changed. */
   readonly onMetadata: () => void;
   readonly onTopicGone: (topic: string) => void;
 }
 
 export class LeaderLookup {
-  /** Whether a leader is missing or was wrong. */
+  /** Whether the metadata must be refreshed, because a partition's leader is unknown or outdated. */
   isStale = false;
   readonly #cluster: Cluster;
   readonly #queues: ReadonlySet<PartitionQueue>;
@@ -42,7 +42,9 @@ export class LeaderLookup {
     return !this.#isAsking && (this.isStale || nowMs - this.#refreshedMs > METADATA_MAX_AGE_MS);
   }
 
-  /** Resolves when sending can continue, after a back-off if a leader is still missing. Never rejects. */
+  /**
+   * Refreshes the metadata. If a partition still has no leader, waits for a back-off before it resolves. Never rejects.
+   */
   async refresh(): Promise<void> {
     const { clock, logger } = this.#cluster.options;
     this.#isAsking = true;

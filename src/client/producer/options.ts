@@ -12,7 +12,10 @@ export interface ProducerOptions {
    * none.
    */
   readonly acks: -1 | 0 | 1;
-  /** Whether retries cannot create duplicates or change the order (KIP-98); needs acks of -1. */
+  /**
+   * Whether the producer is idempotent, so that retries neither duplicate nor reorder records (KIP-98). Requires `acks`
+   * -1.
+   */
   readonly idempotent: boolean;
   readonly compression: CompressionName;
   /** The size of a batch, in bytes before compression. */
@@ -20,15 +23,18 @@ export interface ProducerOptions {
   /** How long to wait for more records when a batch is not full, in milliseconds. */
   readonly lingerMs: number;
   /**
-   * Whether the records come from independent callers. If so, records of one event loop turn are sent together, and an
-   * invalid record does not fail the others.
+   * Whether independent callers share this producer. If so, records from one iteration of the event loop are sent
+   * together, and an invalid record does not fail the others.
    */
   readonly isShared: boolean;
   /** Whether metadata requests allow brokers to create missing topics automatically. */
   readonly createsTopics: boolean;
   /** The maximum number of requests in flight to one broker. */
   readonly maxInFlight: number;
-  /** How many bytes of records may be buffered; then {@link Producer.send} returns a promise. */
+  /**
+   * How many bytes of records may be buffered. When the buffer is full, {@link Producer.send} returns a promise that
+   * the caller must await.
+   */
   readonly bufferBytes: number;
   /** The maximum bytes of records in one request. This also limits the size of one record. */
   readonly maxRequestBytes: number;
@@ -67,27 +73,27 @@ export const defaultProducerOptions: ProducerOptions = {
 /** A record to send. */
 export interface ProducerRecord {
   readonly key: Uint8Array | null;
-  /** Null is a tombstone. */
+  /** The record's value; null for a tombstone. */
   readonly value: Uint8Array | null;
   readonly headers?: readonly RecordHeader[];
-  /** Milliseconds since 1970; now when left out. */
+  /** The record's timestamp in milliseconds since 1970. Default: the current time. */
   readonly timestamp?: Long | undefined;
-  /** Chosen by the key when left out. */
+  /** The target partition. By default the key selects it. */
   readonly partition?: number | undefined;
 }
 
 /** The result for one record. */
 export interface RecordResult {
   readonly partition: number;
-  /** -1 when unknown: with acks of 0, or when an earlier attempt had stored the record. */
+  /** The record's offset. It is -1 if unknown: with acks=0, or if an earlier attempt had already stored the record. */
   readonly offset: number;
-  /** The timestamp that the broker assigned, in Unix milliseconds; -1 when the record keeps its own. */
+  /** The timestamp that the broker assigned, in Unix milliseconds; -1 if the record keeps the producer's timestamp. */
   readonly logAppendTimeMs: number;
   /** Why the record was not stored, or null. */
   readonly error: Error | null;
 }
 
-/** Is called once for a record. */
+/** Called once with the result of a record. */
 export type RecordCallback = (result: RecordResult) => void;
 
 /** The result for the records of one batch. */

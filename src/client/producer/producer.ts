@@ -31,7 +31,7 @@ interface TopicWriter {
   usable: readonly number[];
 }
 
-/** Builders that are kept for the next batches. */
+/** Upper limit of unused batch builders that are kept for reuse. */
 const MAX_SPARE_BUILDERS = 16;
 
 export class Producer {
@@ -118,7 +118,7 @@ export class Producer {
     this.#add(this.#topics.get(topic)!, record, callback);
   }
 
-  /** Begins to use the partitions that the cached metadata of a topic has gained. */
+  /** Starts using partitions that were added to a topic, if the cached metadata shows any. */
   useNewPartitions(topic: string): void {
     const writer = this.#topics.get(topic);
     const metadata = this.#cluster.known(topic);

@@ -1,6 +1,6 @@
 /**
- * The batches of one partition: the waiting batches, in order, and the batches in flight. Determines when the next
- * batch may be sent without breaking the order, and its sequence number (KIP-98, KIP-360).
+ * The queue of one partition's batches: those that wait, in order, and those in flight. It decides when the next batch
+ * may be sent without breaking the order, and assigns sequence numbers (KIP-98, KIP-360).
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -20,7 +20,10 @@ export interface QueueOptions {
   readonly idempotent: boolean;
   readonly lingerMs: number;
   readonly deliveryTimeoutMs: number;
-  /** Whether brokers send responses (acks is not 0). Without responses there is no order to keep. */
+  /**
+   * Whether brokers respond to Produce requests, which they do unless acks is 0. Without responses there are no retries
+   * that could reorder batches.
+   */
   readonly answered: boolean;
 }
 
@@ -29,12 +32,15 @@ export class PartitionQueue {
   readonly partition: number;
   readonly waiting = new Deque<ProducerBatch>();
   readonly inFlight: ProducerBatch[] = [];
-  /** The end of a back-off, on the monotonic clock. */
+  /** No batch is sent before this time, on the monotonic clock. It marks the end of a back-off. */
   notBeforeMs = 0;
   readonly #options: QueueOptions;
   #identity: ProducerIdentity | null = null;
   #nextSequence = 0;
-  /** Whether the sequence numbers restart with the next batch, once all batches in flight are answered. */
+  /**
+   * Whether the sequence numbers must restart in a new epoch. This happens with the next batch, once no batch is in
+   * flight.
+   */
   #mustRestart = false;
 
   constructor(topic: string, partition: number, options: QueueOptions) {
@@ -62,13 +68,16 @@ export class PartitionQueue {
     return Math.max(fullMs, this.notBeforeMs);
   }
 
-  /** A batch that is retried must be the only one in flight: otherwise later ones could be stored before it. */
+  /**
+   * Whether the next batch must wait for responses to the batches in flight. In particular, a retried batch must be
+   * alone in flight, or later batches could be stored before it.
+   */
   #isHeldBack(head: ProducerBatch): boolean {
     const { inFlight } = this;
     if (inFlight.length === 0 || !this.#options.answered) return false;
     if (!this.#options.idempotent || this.#mustRestart || head.attempts > 0) return true;
-    // Limits the batches in flight. Some may be going to a former leader, and the next leader must still recognise them
-    // when they are resent.
+    // Keeps no more batches in flight than a broker remembers. After a leader change they are resent, and the new
+    // leader must recognise each duplicate.
     if (inFlight.length >= BATCHES_REMEMBERED) return true;
     return inFlight[0]!.attempts > 0;
   }
@@ -86,7 +95,8 @@ export class PartitionQueue {
 
   /** Removes the next batch for sending; it must be sealed. Assigns its sequence number when it has none. */
   take(identity: ProducerIdentity | null): ProducerBatch {
-    // A batch that may already be stored keeps its sequence number; otherwise the broker would store it twice.
+    // Delays the restart of sequence numbers while the next batch may already be stored. With a new sequence number,
+    // the broker would store it twice.
     if (this.#mustRestart && !this.waiting.first()!.mayBeStored) this.#restart();
     const batch = this.waiting.takeFirst()!;
     if (identity !== null && batch.sequence === null) {
@@ -106,8 +116,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Removes a stored batch from the batches in flight. The next batch follows it without a gap, so the sequence numbers
-   * need no restart.
+   * Removes a stored batch from the batches in flight. Also cancels a pending restart of sequence numbers, because the
+   * next batch follows this one without a gap.
    */
   stored(batch: ProducerBatch): void {
     this.answered(batch);
@@ -125,7 +135,7 @@ export class PartitionQueue {
     for (const batch of earlier.reverse()) this.waiting.pushFirst(batch);
   }
 
-  /** Whether a batch with earlier records is in flight, so that the broker may still receive it. */
+  /** Whether a batch that precedes `batch` is still in flight or waiting, so that the broker may still receive it. */
   hasEarlier(batch: ProducerBatch): boolean {
     const { createdOrder } = batch;
     const head = this.waiting.first();
@@ -133,7 +143,10 @@ export class PartitionQueue {
       (head !== undefined && head.createdOrder < createdOrder);
   }
 
-  /** Restarts the sequence numbers in the next epoch, because they have a gap or the broker has forgotten them. */
+  /**
+   * Schedules a restart of the sequence numbers in the next epoch. Needed when they have a gap, or the broker has
+   * forgotten them.
+   */
   restartSequences(): void {
     this.#mustRestart = this.#options.idempotent;
   }

@@ -7,7 +7,7 @@ import { produce } from "../../protocol/messages/00_produce.ts";
 import type { Decoded, Encodable } from "../../protocol/schema.ts";
 import type { ProducerBatch } from "./batch.ts";
 
-/** The last version that names topics; later ones have their ids (KIP-516). */
+/** The last Produce version that identifies topics by name. Later versions use topic ids (KIP-516). */
 const LAST_VERSION_WITH_NAMES = 12;
 /** The last version for which the client itself adds partitions to the transaction (KIP-890). */
 const LAST_TRANSACTION_VERSION = 11;
@@ -29,7 +29,7 @@ export interface BuiltRequest {
   readonly sizeBytes: number;
 }
 
-/** The request for `batches`, at most one of each partition. */
+/** Builds the Produce request for `batches`, which must contain at most one batch per partition. */
 export function produceRequestOf(batches: readonly ProducerBatch[], settings: RequestSettings): BuiltRequest {
   const byTopic = new Map<string, { index: number; records: Uint8Array }[]>();
   let sizeBytes = 0;
@@ -56,7 +56,10 @@ export interface BatchAnswer {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly baseOffset: number;
-  /** The timestamp that the broker assigned to all records, in Unix milliseconds; -1 when they keep their own. */
+  /**
+   * The timestamp that the broker assigned to all records, in Unix milliseconds; -1 if they keep the producer's
+   * timestamps.
+   */
   readonly logAppendTimeMs: number;
   /** The errors of single records, by their index (KIP-467). */
   readonly recordErrors: ReadonlyMap<number, string | null>;
@@ -64,7 +67,7 @@ export interface BatchAnswer {
 
 const NO_RECORD_ERRORS: ReadonlyMap<number, string | null> = new Map();
 
-/** The result with acks of 0. */
+/** The result that is assumed for a batch sent with acks=0, which gets no response. */
 export const unanswered: BatchAnswer = {
   errorCode: ErrorCode.NONE,
   errorMessage: null,

@@ -25,15 +25,15 @@ import {
   unanswered,
 } from "./request.ts";
 
-/** The events of a sender for its producer. */
+/** The callbacks through which a sender notifies its producer. */
 export interface SenderEvents {
-  /** Closes and compresses a batch, whose builder can be used again. */
+  /** Closes and compresses a batch, and frees its builder for reuse. */
   seal(batch: ProducerBatch): void;
   /** A batch was too large and has been split. */
   onSplit(batch: ProducerBatch, halves: readonly ProducerBatch[]): void;
-  /** A batch is finished: stored at the offset of `answer` when `error` is null. */
+  /** Called when a batch is stored or has failed. If `error` is null, `answer` has its offset. */
   onDone(batch: ProducerBatch, error: Error | null, answer: BatchAnswer): void;
-  /** Leaders or partitions may have changed. */
+  /** Called after a metadata refresh, because leaders or partitions may have changed. */
   onMetadata(): void;
   /** A topic was deleted, and its waiting records have failed. */
   onTopicGone(topic: string): void;
@@ -79,7 +79,7 @@ export class Sender {
   readonly #settings: RequestSettings;
   /** Queues with waiting batches, the longest waiting first. */
   readonly #active = new Set<PartitionQueue>();
-  /** The queues of the batches that are in flight. */
+  /** Maps each batch in flight to the queue of its partition. */
   readonly #queues = new Map<ProducerBatch, PartitionQueue>();
   readonly #leaders = new Map<number, Leader>();
   readonly #identity: IdentitySource;
@@ -114,7 +114,7 @@ export class Sender {
     };
   }
 
-  /** A queue has a new batch. */
+  /** Tells the sender that `queue` has a new batch. Sends it now, or sets the timer for when it is due. */
   wake(queue: PartitionQueue): void {
     this.#active.add(queue);
     const dueMs = queue.dueMs(this.hurry);
@@ -123,7 +123,10 @@ export class Sender {
     else this.pump();
   }
 
-  /** Sends in the next turn of the event loop, so that all records of this turn can join the batches. */
+  /**
+   * Sends in the next iteration of the event loop, so that all records of the current iteration can still be added to
+   * the batches.
+   */
   #pumpNextTurn(): void {
     if (this.#pumpIsComing) return;
     this.#pumpIsComing = true;
@@ -213,7 +216,10 @@ export class Sender {
     return Infinity;
   }
 
-  /** Takes one batch from each queue until the request is full. The queues that were used move to the end. */
+  /**
+   * Takes one batch from each queue until the request is full. Queues that supplied a batch move to the end of the
+   * order, so that no partition starves.
+   */
   #takeBatches(queues: readonly PartitionQueue[]): ProducerBatch[] {
     const batches: ProducerBatch[] = [];
     let bytes = 0;
@@ -317,11 +323,12 @@ export class Sender {
     batch.attempts++;
     batch.mayBeStored = why.lostSequence !== true;
     const isLost = why.lostSequence === true && !queue.hasEarlier(batch);
-    // Lost sequence numbers are fatal in a transaction. It has only one epoch, so the sequence numbers cannot restart.
+    // In a transaction, lost sequence numbers are fatal. They could restart only in a new epoch, and a transaction
+    // cannot change its epoch.
     const isFinal = !why.retriable || (isLost && this.#options.transaction !== undefined);
     if (isFinal || this.#closed) return this.#fail(queue, batch, error, why.answer);
-    // An out-of-order error alone does not mean that sequence numbers are lost, because every batch after a failed
-    // batch gets this error.
+    // Restarts the sequence numbers only if no earlier batch is pending. Otherwise the error is expected: every batch
+    // after a failed batch is rejected as out of order.
     if (isLost) queue.restartSequences();
     const { retryBackoffMs } = this.#options;
     queue.notBeforeMs = this.#nowMs() +
@@ -348,7 +355,7 @@ export class Sender {
   #fail(queue: PartitionQueue, batch: ProducerBatch, error: Error, answer: BatchAnswer = unanswered): void {
     const { transaction } = this.#options;
     if (transaction !== undefined) transaction.failure ??= error;
-    // Restarts the sequence numbers, because the broker will never receive those of the failed batch.
+    // Restarts the sequence numbers, because the failed batch leaves a gap in them.
     if (batch.sequence !== null) queue.restartSequences();
     this.#events.onDone(batch, error, answer);
   }
@@ -364,7 +371,7 @@ export class Sender {
     }
   }
 
-  /** Fails the first batch that waits. */
+  /** Fails the first waiting batch of a queue. */
   #failFirst(queue: PartitionQueue, error: Error): void {
     const batch = queue.waiting.takeFirst()!;
     if (batch.isOpen) this.#events.seal(batch);

@@ -1,4 +1,4 @@
-/** Stores records whose offsets the caller needs. */
+/** Sends records and waits for their offsets. */
 
 import type { ProducerRecord } from "./options.ts";
 import type { Producer } from "./producer.ts";

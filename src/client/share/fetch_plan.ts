@@ -1,6 +1,6 @@
 /**
- * Divides the free slots of a worker among its brokers. A fetch reserves its slots until the response arrives, and
- * delays the acknowledgements behind it. For this reason, only an idle worker sends fetches with a long wait.
+ * Divides a worker's free job slots among fetches from its brokers. A fetch reserves its slots until the response
+ * arrives, and delays acknowledgements on its connection. So only an idle worker sends fetches with a long wait.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -11,11 +11,15 @@ type Planned = Pick<
 >;
 
 const LONG_WAIT_MS = 500;
-/** The wait at each broker when there are fewer slots than brokers. */
+/**
+ * The maximum wait of a fetch when there are fewer free slots than brokers, so that the brokers are polled in rotation.
+ */
 const TURN_WAIT_MS = 50;
-/** The interval of fetches from a broker without records, while another broker has records. */
+/** How often a broker that had no records is polled, while another broker has records. */
 const PROBE_INTERVAL_MS = 100;
-/** An acknowledgement may be delayed by this fraction of its job's running time. */
+/**
+ * A waiting fetch may delay a job's acknowledgement by at most this fraction of the time that the job has already run.
+ */
 const ACKNOWLEDGEMENT_DELAY = 0.25;
 
 /** When a session may fetch again, on the monotonic clock. `all` are the sessions that have partitions. */
@@ -24,7 +28,10 @@ export function fetchDueMs(session: Planned, all: readonly Planned[]): number {
   return Math.max(session.retries.notBeforeMs, isProbe ? session.fetchedMs + PROBE_INTERVAL_MS : 0);
 }
 
-/** The fetches that begin now, for some of the `idle` sessions. Together they ask for at most `freeSlots` records. */
+/**
+ * Plans the fetches to start now, and returns their limits by session. Only `idle` sessions fetch, and together they
+ * request at most `freeSlots` records.
+ */
 export function planFetches<S extends Planned>(
   idle: readonly S[],
   { all, freeSlots, nowMs }: {

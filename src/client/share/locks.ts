@@ -14,13 +14,13 @@ export interface SharePlace extends TopicPartition {
   readonly topicId: string;
 }
 
-/** A record that a worker holds. Its bytes are views of the response. */
+/** A record that a worker has acquired. Its key and value point into the buffer of the response. */
 export interface Delivery extends TopicPartition, KafkaRecord {
-  /** 1 for the first delivery. */
+  /** How many times the record has been delivered; 1 for the first delivery. */
   readonly deliveryCount: number;
 }
 
-/** The result of a job. Sluice writes the reason into a dead letter; Kafka ignores it. */
+/** The result of a job. A Sluice broker writes `reason` into the record's dead letter; Kafka ignores it. */
 export type Outcome =
   | { readonly type: "accept" }
   | { readonly type: "release" | "reject"; readonly reason: string };
@@ -39,12 +39,12 @@ interface AcquiredRange {
   readonly deliveryCount: number;
 }
 
-/** The maximum length of a reason that the broker keeps. */
+/** Failure reasons are truncated to this length, because the broker keeps no more. */
 const MAX_REASON_LENGTH = 1_000;
 
 /**
- * The acquired records in a response. The response has whole batches, so it also contains other records. Throws
- * `DecodeError` for a corrupt batch.
+ * Extracts the acquired records from a ShareFetch response, whose batches may also contain other records. Acquired
+ * offsets without a record are returned as `gaps`. Throws `DecodeError` for a corrupt batch.
  */
 export function acquiredIn(
   place: SharePlace,

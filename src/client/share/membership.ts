@@ -15,7 +15,7 @@ interface ShareMembershipOptions {
   readonly topic: string;
   /** Called for every assignment, also for one that has not changed. */
   onAssignment(assigned: readonly AssignedTopic[]): void;
-  /** The group has rejected this member permanently. */
+  /** Called when the group has rejected this member permanently. */
   onFailure(error: unknown): void;
 }
 
@@ -64,7 +64,10 @@ export class ShareMembership {
     }
   }
 
-  /** Every heartbeat names the topic, so that a lost response loses no assignment. */
+  /**
+   * Sends one heartbeat, and resolves with the delay until the next. It always includes the subscription, so that the
+   * assignment is repeated if a response is lost.
+   */
   async #beat(): Promise<number | null> {
     const { groupId, topic, onAssignment, onFailure } = this.#options;
     try {

@@ -1,4 +1,6 @@
-/** A topic with a share group as a job queue: prepares the group for its workers, and reports whether work is left. */
+/**
+ * Uses a topic and a share group as a job queue. Prepares the group for its workers, and reports whether work is left.
+ */
 
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { Retries } from "../../platform/time/retries.ts";
@@ -32,7 +34,7 @@ export class Queue {
   readonly #coordinator: CoordinatorClient;
   /** Whether a partition without a stored start offset is read from its start. */
   #readsBacklog = false;
-  /** The delivery limit at the time of {@link prepare}; Infinity when the brokers do not reveal it. */
+  /** The group's delivery count limit, as read by {@link prepare}; Infinity if the brokers do not report it. */
   deliveryLimit = Infinity;
   hasDeadLetters = false;
 
@@ -43,7 +45,10 @@ export class Queue {
     this.#coordinator = new CoordinatorClient(cluster, groupId, { shared: true });
   }
 
-  /** Configures a new group to start with the backlog and to respect due times, unless its configs say otherwise. */
+  /**
+   * Configures the group to start with the existing records and to respect due times. Configs that the group already
+   * sets are kept.
+   */
   async prepare(): Promise<void> {
     const resource = { type: ResourceType.GROUP, name: this.#groupId };
     let isChosen = false;
@@ -75,7 +80,10 @@ export class Queue {
     });
   }
 
-  /** A leader that fetched with the old configs would skip the backlog for good. */
+  /**
+   * Waits until a broker has the new group configs. If a worker fetched from a broker with the old configs, the group
+   * would skip the existing records permanently.
+   */
   async #awaitConfigs(brokerId: number, changes: readonly ConfigChange[]): Promise<void> {
     const retries = new Retries(this.#cluster.options, { timeoutMs: CONFIG_WAIT_MS });
     const configurationKeys = changes.map(({ name }) => name);
@@ -96,8 +104,8 @@ export class Queue {
   }
 
   /**
-   * A fallback for a user who may not change configs. It needs only the permissions of a worker, but the group must
-   * have no members.
+   * Sets the group's missing start offsets to the start of each log. This is the fallback for a user who may not change
+   * configs. It needs only a worker's permissions, but the group must have no members.
    */
   async #storeStartOffsets(): Promise<void> {
     const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);
@@ -117,7 +125,10 @@ export class Queue {
     }
   }
 
-  /** The bounds of each partition, and the group's start offset and lag, which are -1 while unknown. */
+  /**
+   * Returns each partition's log start and end offsets, and the group's start offset and lag there. The last two are -1
+   * if unknown.
+   */
   async #partitions() {
     const topic = this.#topic;
     const places = (await this.#cluster.topic(topic)).partitions.map(({ index }) => ({

@@ -28,7 +28,7 @@ import {
 interface Lock {
   readonly place: SharePlace;
   expiresMs: number;
-  /** Infinity after the broker has refused a renewal. */
+  /** When the lock must be renewed; Infinity after the broker has rejected a renewal. */
   renewalMs: number;
 }
 
@@ -36,7 +36,7 @@ interface SessionOptions {
   readonly brokerId: number;
   readonly groupId: string;
   readonly memberId: string;
-  /** The broker or the leader of a partition may have changed. */
+  /** Called when the metadata should be refreshed, because a broker or a partition leader may have changed. */
   onStale(): void;
 }
 
@@ -47,7 +47,7 @@ export interface FetchLimits {
 
 const OPEN_EPOCH = 0;
 const CLOSE_EPOCH = -1;
-/** The first version with a strict limit of records (KIP-1206) and with renewal (KIP-1222). */
+/** The minimum ShareFetch version: the first with a strict record limit (KIP-1206) and lock renewal (KIP-1222). */
 const LEAST_VERSION = 2;
 const RECORD_LIMIT_MODE = 1;
 const MAX_BYTES = 16_777_216;
@@ -69,11 +69,11 @@ export class ShareSession {
   readonly #options: SessionOptions;
   readonly #locks = new Map<Delivery, Lock>();
   #acknowledgements: Acknowledgement[] = [];
-  /** The partitions that the broker has in the session. */
+  /** The partitions that the broker currently has in this share session. */
   #named: ReadonlyMap<string, SharePlace> = new Map();
   #connection: ClientConnection | null = null;
   #epoch = OPEN_EPOCH;
-  /** Whether the last request has failed: an outage is logged once. */
+  /** Whether the last request failed. It ensures that an outage is logged only once. */
   #isFailing = false;
 
   constructor(cluster: Cluster, options: SessionOptions) {
@@ -120,8 +120,8 @@ export class ShareSession {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
-      // A fetch can carry acknowledgements only for wanted partitions, because listing a partition adds it to the
-      // session.
+      // Piggybacks the acknowledgements on the fetch only if all their partitions are still wanted, because listing a
+      // partition in a fetch adds it to the session.
       const fitsFetch = limits !== null &&
         this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();
@@ -214,7 +214,10 @@ export class ShareSession {
     }
   }
 
-  /** Renewals have a request of their own: the acknowledgements of a partition fail together. */
+  /**
+   * Renews the locks in a separate request. All acknowledgements of one partition in a request fail together, so a
+   * failed renewal would take others with it.
+   */
   async #renew(): Promise<void> {
     const held = [...this.#locks].filter(([, { renewalMs }]) => renewalMs < Infinity);
     const { results, lockMs } = await this.#send(
@@ -275,7 +278,10 @@ export class ShareSession {
     return { expiresMs: nowMs + lockMs, renewalMs: nowMs + lockMs * RENEWED_AFTER };
   }
 
-  /** The first fields of the next request. The epoch wraps to 1. */
+  /**
+   * Returns the common fields of the next request, and advances the session epoch. After its maximum, the epoch wraps
+   * to 1.
+   */
   #header() {
     const { groupId, memberId } = this.#options;
     const shareSessionEpoch = this.#epoch;
@@ -296,7 +302,7 @@ export class ShareSession {
     throw new BrokerError(`fetch for share group "${groupId}"`, ErrorCode.UNSUPPORTED_VERSION, reason);
   }
 
-  /** The next fetch opens a new session. */
+  /** Drops the connection and all state of the session, so that the next fetch opens a new session. */
   #reset(): void {
     this.#connection?.close();
     this.#connection = null;

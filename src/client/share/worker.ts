@@ -22,24 +22,27 @@ import { type FetchLimits, ShareSession } from "./session.ts";
 
 export interface WorkerOptions {
   readonly topic: string;
-  /** `TOPIC-workers` when left out. */
+  /** The id of the share group. Default: `TOPIC-workers`. */
   readonly groupId?: string | undefined;
   /** How many jobs may run at once. */
   readonly parallel: number;
   /**
-   * Whether the worker stops when every record is finished. A worker that does not stop also lets the brokers create a
-   * missing topic.
+   * Whether the worker stops once every record is finished. If false, the worker also lets the brokers create a missing
+   * topic.
    */
   readonly stopsWhenEmpty: boolean;
   /** The worker acquires no records before this promise resolves. It must not reject. */
   readonly ready?: Promise<void> | undefined;
-  /** A worker that stops when the queue is empty has had no job for a while, but records are unfinished. */
+  /**
+   * Called when a worker with `stopsWhenEmpty` has had no job for a while, but cannot stop because some records are
+   * unfinished.
+   */
   onWaiting?(): void;
-  /** Runs one job. When it rejects, the record is released and the worker stops with that error. */
+  /** Runs one job. If the returned promise rejects, the record is released and the worker stops with that error. */
   handle(delivery: Delivery): Promise<Outcome>;
 }
 
-/** The highest `parallel`: no group may lock more records of a partition. */
+/** Upper limit of the option `parallel`. No share group may lock more records than this in one partition. */
 export const MAX_PARALLEL = 10_000;
 const LOOKUP_PAUSE_MS = 200;
 const EMPTY_CHECK_PAUSE_MS = 200;
@@ -59,11 +62,14 @@ export class ShareWorker {
   readonly #lookups: Repeater;
   readonly #emptyChecks: Repeater;
   readonly #missing = new MissingTopics();
-  /** By broker. */
+  /** The share sessions, by broker id. */
   readonly #sessions = new Map<number, ShareSession>();
-  /** The sessions that wait for a response, each with the slots that it has reserved. */
+  /** The sessions with a request in flight, each with the number of job slots reserved for its response. */
   readonly #busy = new Map<ShareSession, number>();
-  /** Records wait here only when a broker exceeds the limit of a fetch. */
+  /**
+   * Acquired records that wait for a free job slot. This happens only if a broker returns more records than were
+   * requested.
+   */
   readonly #ready = new Deque<readonly [ShareSession, Delivery]>();
   readonly #drained = Promise.withResolvers<void>();
   #assigned: readonly AssignedTopic[] = [];
@@ -75,7 +81,10 @@ export class ShareWorker {
   #outageSinceMs: number | null = null;
   #isEarlyTold = false;
   #mayAcquire: boolean;
-  /** When to call `onWaiting`; null after a job, and Infinity after the call. */
+  /**
+   * The time at which to call `onWaiting`. It is reset to null when a job starts, and is Infinity once the call was
+   * made.
+   */
   #tellWaitingMs: number | null = null;
 
   constructor(cluster: Cluster, options: WorkerOptions) {
@@ -121,7 +130,7 @@ export class ShareWorker {
   }
 
   /**
-   * Acquires no more records. The records of a running fetch are still handled, because a release would use up a
+   * Stops acquiring records. Records from a fetch in flight are still handled, because releasing them would use up a
    * delivery attempt.
    */
   stop(): void {
@@ -131,7 +140,10 @@ export class ShareWorker {
     this.#pumpSoon();
   }
 
-  /** Describes the end of a record that is released at its last delivery; null when it is delivered again. */
+  /**
+   * If this is a record's last allowed delivery, returns a message that says what a release does to it. Returns null if
+   * it can be delivered again.
+   */
   endAtLimit({ deliveryCount }: Delivery): string | null {
     if (deliveryCount < this.#queue.deliveryLimit) return null;
     return `given up at the delivery limit${this.#queue.hasDeadLetters ? "" : " and dropped"}`;
@@ -142,7 +154,10 @@ export class ShareWorker {
     this.stop();
   }
 
-  /** Waits for the next turn of the event loop, so that jobs that end together share a request. */
+  /**
+   * Schedules the next requests for the next iteration of the event loop, so that jobs that end together share one
+   * request.
+   */
   #pumpSoon(): void {
     if (this.#isPumpComing) return;
     this.#isPumpComing = true;

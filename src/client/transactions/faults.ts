@@ -28,7 +28,7 @@ const faults: ReadonlyMap<number, TransactionFault> = new Map<number, Transactio
   [ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, "fatal"],
 ]);
 
-/** The possible next steps after an error of a transaction. */
+/** Classifies an error of a transaction, which tells the caller whether to abort or to close the producer. */
 export function faultOf(error: unknown): TransactionFault {
   return error instanceof BrokerError ? faults.get(error.code) ?? "abortable" : "abortable";
 }

@@ -26,16 +26,16 @@ import {
   type TransactionOptions,
 } from "./transactional_id.ts";
 
-/** The last versions of the first protocol. */
+/** The last request versions that belong to transaction protocol 1. */
 const LAST_VERSION = { addPartitions: 3, addOffsets: 3, end: 4 } as const;
-/** The version of EndTxn in the second protocol. */
+/** The EndTxn version for transaction protocol 2 (KIP-890). */
 const END_VERSION = 5;
 /**
- * These errors are retried. The producer has already found the leader of each partition that it adds, so the
- * coordinator will learn about a new topic soon.
+ * AddPartitionsToTxn is retried after an unknown-topic error. The producer has already found the topic's leader, so the
+ * coordinator will learn about the topic soon.
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
-/** Errors that are only consequences of other errors, the least informative first. */
+/** Error codes that are dropped if another partition has a more specific error, the least informative first. */
 const WEAKER_REASONS = [
   ErrorCode.NONE,
   ErrorCode.OPERATION_NOT_ATTEMPTED,
@@ -46,7 +46,8 @@ export class Transaction {
   readonly id: string;
   readonly protocol: 1 | 2;
   /**
-   * In the second protocol the identity changes when the transaction ends, and the next records need a new `Producer`.
+   * The producer id and epoch. In transaction protocol 2 they change at the end of each transaction, so later records
+   * need a new `Producer`.
    */
   identity: ProducerIdentity;
   /** The transaction timeout after which the coordinator aborts, in milliseconds. */
@@ -57,7 +58,7 @@ export class Transaction {
   /** The groups whose offsets are part of the transaction. */
   readonly #groups = new Set<string>();
   readonly #groupCoordinators = new Map<string, CoordinatorClient>();
-  /** The error after which the transaction can only be aborted. */
+  /** The first error of the transaction, or null. After an error the transaction can only be aborted. */
   failure: Error | null = null;
 
   private constructor(
@@ -89,7 +90,7 @@ export class Transaction {
     return this.#entered.has(keyOf(place));
   }
 
-  /** Adds partitions to the transaction. {@link failure} has the error if that fails. */
+  /** Adds partitions to the transaction. Does not throw: an error is stored in {@link failure}. */
   async enter(places: readonly TopicPartition[]): Promise<void> {
     try {
       if (this.protocol === 1) await this.#addPartitions(places);
@@ -177,8 +178,8 @@ export class Transaction {
 }
 
 /**
- * The error for the partitions, or NONE. An authorization error for one partition takes precedence over the errors of
- * the partitions that failed because of it.
+ * Returns the most informative error code of an AddPartitionsToTxn response, or NONE. For example, an authorization
+ * error wins over the OPERATION_NOT_ATTEMPTED that it causes for other partitions.
  */
 function reasonIn({ resultsByTopicV3AndBelow = [] }: Decoded<typeof addPartitionsToTxn.response>): number {
   const codes = new Set(

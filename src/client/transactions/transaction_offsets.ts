@@ -15,13 +15,13 @@ import type { ProducerIdentity } from "../producer/queue.ts";
 import { askForTransaction } from "./transactional_id.ts";
 
 /**
- * The request version for each transaction protocol. From version 5 on the broker adds the group to the transaction
- * (KIP-890).
+ * The TxnOffsetCommit version for each transaction protocol. From version 5 on, the broker adds the group to the
+ * transaction (KIP-890).
  */
 const VERSIONS = { 1: 4, 2: 5 } as const;
 /**
- * These errors are retried, because the group's coordinator may learn about a new topic later than the member that
- * reads it.
+ * The commit is retried after an unknown-topic error, because the group's coordinator may learn about a new topic later
+ * than the member that reads it.
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 
@@ -66,7 +66,10 @@ export async function commitInTransaction(
   );
 }
 
-/** The first offset that is rejected permanently, or else the first rejected offset. */
+/**
+ * Returns the first partition with a permanent error, or else the first with a retriable error; undefined if all
+ * succeeded.
+ */
 function refusalIn({ topics }: TxnOffsetCommitResponse) {
   const refused = topics.flatMap(({ name, partitions }) => partitions.map((one) => ({ ...one, name })))
     .filter(({ errorCode }) => errorCode !== ErrorCode.NONE);

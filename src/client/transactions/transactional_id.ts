@@ -11,11 +11,11 @@ import type { ProducerIdentity } from "../producer/queue.ts";
 
 /** The options of a transactional id. */
 export interface TransactionOptions {
-  /** Another producer with the same id is fenced. */
+  /** The transactional id. Initializing it fences any other producer with the same id. */
   readonly transactionalId: string;
   /**
-   * The transaction timeout after which the coordinator aborts, in milliseconds; lowered to
-   * `transaction.max.timeout.ms`.
+   * The time after which the coordinator aborts the transaction, in milliseconds. It is lowered automatically if it
+   * exceeds `transaction.max.timeout.ms`.
    */
   readonly timeoutMs: number;
   /**

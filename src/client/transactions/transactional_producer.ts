@@ -47,12 +47,12 @@ export class TransactionalProducer {
     this.#isOpen = true;
   }
 
-  /** Like `Producer.isReadyFor`. */
+  /** Whether `send` would accept a record for this topic at once. See `Producer.isReadyFor`. */
   isReadyFor(topic: string): boolean {
     return this.#producer.isReadyFor(topic);
   }
 
-  /** Like `Producer.useNewPartitions`. */
+  /** Starts using partitions that were added to a topic. See `Producer.useNewPartitions`. */
   useNewPartitions(topic: string): void {
     this.#producer.useNewPartitions(topic);
   }
@@ -89,14 +89,14 @@ export class TransactionalProducer {
   async abort(): Promise<void> {
     assert(this.#isOpen, "a transaction begins before it is aborted");
     await this.#end();
-    // The sequence numbers have gaps now, so they restart in a new epoch (KIP-360).
+    // Gets a new epoch, because the aborted batches may have left gaps in the sequence numbers (KIP-360).
     const previous = this.#transaction.identity;
     this.#transaction = await Transaction.begin(this.#cluster, { ...this.#options, previous });
     this.#restartSequences();
     this.#isOpen = false;
   }
 
-  /** Each epoch begins with the sequence number 0. */
+  /** Replaces the inner producer, because sequence numbers must start at 0 in each new epoch. */
   #restartSequences(): void {
     this.#producer.abort();
     this.#producer = new Producer(this.#cluster, { ...this.#options, transaction: this.#transaction });

@@ -1,6 +1,6 @@
 /**
- * Validates and changes the configs that clients set: CreateTopics, AlterConfigs and IncrementalAlterConfigs (KIP-339).
- * A problem is a message in Kafka's wording, for the error code INVALID_CONFIG.
+ * Validates and applies the configs that clients set with CreateTopics, AlterConfigs and IncrementalAlterConfigs
+ * (KIP-339). Errors are returned as messages in Kafka's wording, for the error code INVALID_CONFIG.
  */
 
 import { isClientMatch } from "./client_match.ts";
@@ -34,7 +34,7 @@ function numberIn(table: Table, settings: RequestedSettings, name: string): numb
   return Number(settings.get(name) ?? definitionIn(table, name)?.fallback);
 }
 
-/** The error in a topic's own configs, or null. */
+/** Validates a topic's own configs. Returns the error message, or null. */
 export function validateTopicSettings(settings: RequestedSettings): string | null {
   const problem = firstProblem(topicTable, "topic", settings);
   if (problem !== null) return problem;
@@ -55,13 +55,13 @@ export function validateGroupSettings(settings: RequestedSettings, bound: Bound)
     heartbeatProblem(settings, bound);
 }
 
-/** Returns a broker's limit for all groups. */
+/** Looks up a broker config that limits the configs of all groups; null for an unknown name. */
 type Bound = (name: string) => number | null;
 
 function boundsProblem(settings: RequestedSettings, bound: Bound): string | null {
   for (const [name, text] of settings) {
     const [protocol, ...rest] = name.replace(/^group\./, "").split(".");
-    // `num.standby.replicas` is bounded by `max.standby.replicas`.
+    // Drops the prefix `num.`, because the limit of `num.standby.replicas` is named `max.standby.replicas`.
     const what = rest.join(".").replace(/^num\./, "");
     const [min, max] = ["min", "max"].map((end) => `group.${protocol}.${end}.${what}`);
     const [least, most] = [bound(min!), bound(max!)];
@@ -72,7 +72,9 @@ function boundsProblem(settings: RequestedSettings, bound: Bound): string | null
   return null;
 }
 
-/** A member whose session ends before its next heartbeat could never stay in the group. */
+/**
+ * Checks that the session timeout is longer than the heartbeat interval. Otherwise no member could stay in the group.
+ */
 function heartbeatProblem(settings: RequestedSettings, bound: Bound): string | null {
   for (const protocol of ["consumer", "share", "streams"]) {
     const [session, heartbeat] = [`${protocol}.session.timeout.ms`, `${protocol}.heartbeat.interval.ms`];
@@ -83,7 +85,7 @@ function heartbeatProblem(settings: RequestedSettings, bound: Bound): string | n
   return null;
 }
 
-/** The error in the configs of a client metrics subscription, or null. */
+/** Validates the configs of a client metrics subscription. Returns the error message, or null. */
 export function validateClientMetricsSettings(settings: RequestedSettings): string | null {
   const problem = firstProblem(clientMetricsTable, "client metrics", settings);
   if (problem !== null) return problem;
@@ -97,8 +99,8 @@ export function validateClientMetricsSettings(settings: RequestedSettings): stri
 }
 
 /**
- * Whether these configs of a client metrics subscription make Kafka reject the whole request as invalid, instead of
- * only a config. Kafka does so for unknown names and for numbers out of range.
+ * Whether the configs of a client metrics subscription have an unknown name or a number out of range. Kafka reports
+ * these cases as an invalid request, not as an invalid config.
  */
 export function isInvalidSubscription(settings: RequestedSettings): boolean {
   return [...settings].some(([name, text]) => {

@@ -1,11 +1,17 @@
-/** Selects the clients of a client metrics subscription (KIP-714): `TRAIT=PATTERN`, with a Java pattern. */
+/**
+ * Validates the entries that select the clients of a client metrics subscription (KIP-714). Each is `TRAIT=PATTERN`,
+ * with a Java regular expression.
+ */
 
 const traits: readonly string[] = [
   ...["client_instance_id", "client_id", "client_software_name", "client_software_version"],
   ...["client_source_address", "client_source_port"],
 ];
 
-/** Java's pattern syntax that JavaScript lacks, with a similar replacement. */
+/**
+ * Replacements for Java regular expression syntax that JavaScript lacks, so that a Java pattern can be checked with
+ * `RegExp`.
+ */
 const ofJava: readonly (readonly [RegExp, string])[] = [
   [/\\Q.*?(\\E|$)/gs, "x"],
   [/\\[^a-zA-Z0-9]/g, "x"],
@@ -15,7 +21,10 @@ const ofJava: readonly (readonly [RegExp, string])[] = [
   [/([*+?}])\+/g, "$1"],
 ];
 
-/** Whether Kafka accepts an entry of the config `match`: an invalid entry would stop Kafka when it loads the config. */
+/**
+ * Whether Kafka would accept an entry of the config `match`. An invalid entry must not be stored, because it would stop
+ * a Kafka broker that loads it.
+ */
 export function isClientMatch(entry: string): boolean {
   const [trait, pattern, ...more] = entry.split("=").map((part) => part.trim());
   if (!traits.includes(trait!) || !pattern || more.length > 0) return false;

@@ -44,8 +44,8 @@ const typeNumbers: Readonly<Record<ConfigType, number>> = {
 };
 
 /**
- * A synonym of a config: a name and a value that the config has or could have had. Synonyms are listed in order of
- * precedence.
+ * A synonym of a config: one source, such as a broker default, that supplies or could supply its value. Synonyms are
+ * listed in order of precedence.
  */
 export interface ConfigSynonym {
   readonly name: string;
@@ -56,20 +56,20 @@ export interface ConfigSynonym {
 /** One config of a resource. */
 export interface ConfigRow {
   readonly name: string;
-  /** Null when not set or not to be shown. */
+  /** The config's value; null if it is unset or sensitive. */
   readonly value: string | null;
   readonly source: ConfigSource;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
-  /** Kafka's number of the type; 0 when unknown. */
+  /** The type of the value, numbered as in DescribeConfigsResponse; 0 if unknown. */
   readonly type: number;
   readonly documentation: string;
   readonly synonyms: readonly ConfigSynonym[];
 }
 
 /**
- * Builds the part of a row that comes from the table. The value of a config that is not in the table is hidden, because
- * it could be sensitive.
+ * Builds the fields of a DescribeConfigs row that come from the config's definition. The value of an unknown config is
+ * hidden, because it could be sensitive.
  */
 function describe(name: string, definition: Definition | undefined, value: string | null) {
   const isSensitive = definition === undefined || definition.type === "password";
@@ -90,8 +90,8 @@ function documentationOf(definition: Definition): string {
 }
 
 /**
- * Lists the synonyms of a broker config, layer by layer, highest precedence first. Names with lower precedence than
- * `name` come after `name`.
+ * Lists the synonyms of a broker config: dynamic, static and default values, highest precedence first. The list starts
+ * at the first entry for `name` itself.
  */
 function brokerSynonyms(config: BrokerConfig, name: string): ConfigSynonym[] {
   const base = baseName(name);
@@ -163,7 +163,7 @@ export function describeClusterDefaults(config: BrokerConfig): ConfigRow[] {
 
 interface ResourceKind {
   readonly table: Table;
-  /** The source of a value that the resource sets itself. */
+  /** The `ConfigSource` to report for a value that is set on the resource itself. */
   readonly own: ConfigSource;
   readonly synonymsOf: (name: string, definition: Definition) => readonly ConfigSynonym[];
   readonly defaultOf: (name: string, definition: Definition) => ConfigValue;
@@ -186,7 +186,7 @@ function describeResource(kind: ResourceKind, settings: ReadonlyMap<string, stri
   return rows;
 }
 
-/** All configs of a topic with these `overrides` of its own. */
+/** Describes all configs of a topic. `overrides` are the topic's own settings. */
 export function describeTopic(config: BrokerConfig, overrides: ReadonlyMap<string, string>): ConfigRow[] {
   return describeResource({
     table: topicTable,
@@ -196,7 +196,7 @@ export function describeTopic(config: BrokerConfig, overrides: ReadonlyMap<strin
   }, overrides);
 }
 
-/** All configs of a group with these `overrides` of its own. */
+/** Describes all configs of a group. `overrides` are the group's own settings. */
 export function describeGroup(config: BrokerConfig, overrides: ReadonlyMap<string, string>): ConfigRow[] {
   return describeResource({
     table: groupTable,

@@ -1,8 +1,11 @@
-/** Checks that ranges and choices cannot express. */
+/**
+ * Validation rules for config values that a range or a list of choices cannot express. Each rule returns an error
+ * message, or null.
+ */
 
 import type { ConfigValue } from "../definition.ts";
 
-/** A list of `partition:broker` pairs, or `*` alone. */
+/** Validates a list of throttled replicas: `partition:broker` pairs, or `*` alone. */
 export function throttledReplicas(value: ConfigValue): string | null {
   const entries = value as readonly string[];
   if (entries.length === 1 && entries[0] === "*") return null;
@@ -12,7 +15,7 @@ export function throttledReplicas(value: ConfigValue): string | null {
 
 const BY_DURATION = /^by_duration:P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/;
 
-/** The duration in a value `by_duration:PnDTnHnMn.nS`, in milliseconds. */
+/** Converts a value `by_duration:PnDTnHnMn.nS` to milliseconds. */
 export function isoDurationMs(value: string): number {
   const [days = 0, hours = 0, minutes = 0, seconds = 0] = BY_DURATION.exec(value)!.slice(1).map((n) =>
     Number(n ?? 0)
@@ -20,12 +23,15 @@ export function isoDurationMs(value: string): number {
   return Math.round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000);
 }
 
-/** Internal topics take no dead letters (KIP-1191). */
+/** Rejects a dead-letter topic whose name starts with `__`, which marks internal topics (KIP-1191). */
 export function deadLetterTopic(value: ConfigValue): string | null {
   return String(value).startsWith("__") ? "DLQ topic name must not start with '__'" : null;
 }
 
-/** The start position of a share group: a name, or an ISO 8601 duration before now (KIP-932, KIP-1106). */
+/**
+ * Validates the start position of a share group: `latest`, `earliest`, or an ISO 8601 duration before now (KIP-932,
+ * KIP-1106).
+ */
 export function shareOffsetReset(value: ConfigValue): string | null {
   if (value === "latest" || value === "earliest" || BY_DURATION.test(String(value))) return null;
   return "expected latest, earliest or by_duration:PnDTnHnMn.nS";
@@ -41,7 +47,7 @@ export function securityProtocolNamed(text: string): SecurityProtocol | undefine
   return SECURITY_PROTOCOLS.find((protocol) => protocol === name);
 }
 
-/** `NAME:PROTOCOL` for each listener, separated by commas (KIP-103). */
+/** Validates a listener protocol map: comma-separated `NAME:PROTOCOL` pairs (KIP-103). */
 export function protocolMap(value: ConfigValue): string | null {
   for (const entry of String(value).split(",")) {
     const [name, protocol, ...more] = entry.split(":");
@@ -56,12 +62,12 @@ export function protocolMap(value: ConfigValue): string | null {
 /** Kafka's authorizer for clusters without ZooKeeper, which is built in. */
 const STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-/** Custom authorizers are Java classes, which cannot run here. */
+/** Accepts only the built-in authorizer or none, because Sluice cannot run the Java class of a custom authorizer. */
 export function authorizer(value: ConfigValue): string | null {
   return value === "" || value === STANDARD_AUTHORIZER ? null : `expected ${STANDARD_AUTHORIZER}, or nothing`;
 }
 
-/** The principals of `super.users`. */
+/** Validates `super.users`: principals of the form TYPE:NAME, separated by semicolons. */
 export function principals(value: ConfigValue): string | null {
   const wrong = String(value).split(";").map((one) => one.trim()).find((one) =>
     one !== "" && !/^[^:]+:.+$/.test(one)
@@ -69,42 +75,45 @@ export function principals(value: ConfigValue): string | null {
   return wrong === undefined ? null : `invalid principal "${wrong}"; expected TYPE:NAME, such as User:admin`;
 }
 
-/** A retention of 0 would delete each record at once; negative numbers mean for ever. */
+/**
+ * Rejects a retention time of 0, which would delete each record at once. Negative values are allowed, and mean no
+ * limit.
+ */
 export function someTime(value: ConfigValue): string | null {
   return value === 0 ? "expected a time above 0, or -1 for no limit" : null;
 }
 
-/** With 0 no follower could ever be in sync. */
+/** Requires a time above 0. With a maximum replica lag of 0, no follower could ever be in sync. */
 export function aboveZero(value: ConfigValue): string | null {
   return Number(value) > 0 ? null : "expected a time above 0";
 }
 
-/** A list without empty elements, which are typing errors. */
+/** Rejects an empty list, and a list with an empty element, which is most likely a typing error. */
 export function noneEmpty(value: ConfigValue): string | null {
   const elements = value as readonly string[];
   return elements.length > 0 && !elements.includes("") ? null : "expected one or more comma-separated values";
 }
 
-/** Rejects 0: no client could connect, not even to change the value back. */
+/** Rejects a connection limit of 0, because no client could connect, not even to change the value back. */
 export function atLeastOne(value: ConfigValue): string | null {
   return value === 0 ? "expected at least 1; otherwise no client could connect" : null;
 }
 
-/** `HOST:COUNT` for each address, separated by commas. */
+/** Validates connection limits by address: comma-separated `HOST:COUNT` pairs. */
 export function countsOfHosts(value: ConfigValue): string | null {
   const text = String(value).trim();
   const isRight = text === "" || text.split(",").every((entry) => /^\s*\S+:\d{1,10}\s*$/.test(entry));
   return isRight ? null : "expected HOST:COUNT for each address, separated by commas";
 }
 
-/** A bucket with a prefix for all object names, or a folder. */
+/** Validates the URL of remote storage: an S3 bucket with an optional prefix, or a local folder. */
 export function storageUrl(value: ConfigValue): string | null {
   const isKnown = value === null ||
     /^(s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[\w.\/-]*)?|file:\/\/\/[^?#]+)$/.test(String(value));
   return isKnown ? null : "expected s3://BUCKET/PREFIX or file:///FOLDER";
 }
 
-/** The URL of an HTTP service. */
+/** Validates the URL of an HTTP endpoint: scheme, host and optional port, without a path. */
 export function endpointUrl(value: ConfigValue): string | null {
   return value === null || /^https?:\/\/[^\/?#@\s]+\/?$/.test(String(value))
     ? null
@@ -112,7 +121,8 @@ export function endpointUrl(value: ConfigValue): string | null {
 }
 
 /**
- * Without TLS, credentials may come only from this machine or from the credentials endpoints of Amazon's containers.
+ * Validates the URL that provides container credentials. Plain HTTP is allowed only for this machine and for Amazon's
+ * container credential endpoints.
  */
 export function containerUrl(value: ConfigValue): string | null {
   const isNear =

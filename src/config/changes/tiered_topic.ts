@@ -10,7 +10,10 @@ export function asksForTiering(settings: ReadonlyMap<string, string | null> | nu
   return parsed.ok && parsed.value === true;
 }
 
-/** Why a topic cannot have these configs, or null. `before` is its previous config; null for a new topic. */
+/**
+ * Validates a topic's remote storage configs. Returns the error message, or null. `before` is the topic's previous
+ * config; null for a new topic.
+ */
 export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): string | null {
   if (!topic["remote.storage.enable"]) {
     const isTurnedOff = before?.["remote.storage.enable"] === true;
@@ -26,7 +29,7 @@ export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): 
   return null;
 }
 
-/** Why no topic can have `remote.storage.enable` on a node without `remote.storage.url`. */
+/** The error message for `remote.storage.enable` on a node without `remote.storage.url`. */
 export const NO_REMOTE_STORAGE =
   "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage. " +
   "Set remote.storage.url on all nodes first.";

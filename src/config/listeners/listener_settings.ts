@@ -22,14 +22,20 @@ const others: ReadonlySet<string> = new Set<BrokerConfigName>([
   "max.connections",
 ]);
 
-/** The names under which `name` may be set for a listener, from the highest precedence to the plain name. */
+/**
+ * Returns the names under which a config can be set for a listener, highest precedence first. The name without a prefix
+ * is last.
+ */
 function listenerNames(name: string, { listener, mechanism }: ListenerScope): string[] {
   const prefix = `listener.name.${listener.toLowerCase()}.`;
   const names = [`${prefix}${name}`, name];
   return mechanism === undefined ? names : [`${prefix}${mechanism.toLowerCase()}.${name}`, ...names];
 }
 
-/** The value of a config for one listener: the value with the listener's prefix, or else the value without a prefix. */
+/**
+ * Returns a config's value for one listener: the setting with that listener's prefix if there is one, otherwise the
+ * general setting.
+ */
 export function listenerSetting<Name extends BrokerConfigName>(
   config: BrokerConfig,
   name: Name,
@@ -38,7 +44,7 @@ export function listenerSetting<Name extends BrokerConfigName>(
   return ownListenerSetting(config, name, scope) ?? config.get(name);
 }
 
-/** The value with the listener's prefix; undefined when there is none. */
+/** Returns the value that is set specifically for one listener, with its prefix; undefined if there is none. */
 export function ownListenerSetting<Name extends BrokerConfigName>(
   config: BrokerConfig,
   name: Name,
@@ -55,7 +61,10 @@ export function ownListenerSetting<Name extends BrokerConfigName>(
   return undefined;
 }
 
-/** The prefix has the listener's name in lower case, but files may differ. */
+/**
+ * Looks up a static setting, ignoring case. `name` has the listener's name in lower case, but a config file may write
+ * it differently.
+ */
 function staticText({ statics }: BrokerConfig, name: string): string | undefined {
   let texts = inLowerCase.get(statics);
   if (texts === undefined) {
@@ -65,5 +74,5 @@ function staticText({ statics }: BrokerConfig, name: string): string | undefined
   return statics.get(name)?.text ?? texts.get(name);
 }
 
-/** Cached, because each connection reads some of these settings. */
+/** Caches the static settings with lower-case names, because each new connection reads some of them. */
 const inLowerCase = new WeakMap<StaticSettings, ReadonlyMap<string, string>>();

@@ -1,4 +1,4 @@
-/** The environment variables that Amazon's own tools read, as configs of remote storage. */
+/** Maps the environment variables of the AWS tools to the configs of remote storage. */
 
 import type { BrokerConfigName } from "../table.ts";
 
@@ -23,11 +23,11 @@ const variables: readonly (readonly [BrokerConfigName, readonly string[]])[] = [
   ["remote.storage.instance.metadata.endpoint", ["AWS_EC2_METADATA_SERVICE_ENDPOINT"]],
 ];
 
-/** The base URL for the variable that contains only a path. */
+/** The base URL for AWS_CONTAINER_CREDENTIALS_RELATIVE_URI, which contains only a path. */
 const CONTAINER_ENDPOINT = "http://169.254.170.2";
 const INSTANCE_ENDPOINTS = { ipv4: "http://169.254.169.254", ipv6: "http://[fd00:ec2::254]" } as const;
 
-/** The configs from these variables, with the defaults of Amazon's tools for variables that are not set. */
+/** Converts the AWS environment variables to configs. For unset variables, it uses the defaults of the AWS tools. */
 export function awsSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): [BrokerConfigName, string][] {

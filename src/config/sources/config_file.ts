@@ -1,4 +1,7 @@
-/** Reads a config file with any file name, in Kafka's format or YAML, and in the encodings that editors use. */
+/**
+ * Reads a config file in Kafka's .properties format or in YAML. It detects the format and the text encoding from the
+ * content.
+ */
 
 import { UsageError } from "../../core/errors.ts";
 import { latin1Of, textOfFile } from "../../core/text/text_file.ts";

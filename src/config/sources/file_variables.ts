@@ -10,13 +10,13 @@ import { parseProperties } from "./properties_file.ts";
 import { brokerTable, definitionIn } from "../table.ts";
 import { parseList } from "../values.ts";
 
-/** Where the values are. */
+/** The environment and the file reader from which variables get their values. */
 export interface VariableSources {
   readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly readFile?: (path: string) => Uint8Array;
 }
 
-/** `${PROVIDER:KEY}` or `${PROVIDER:PATH:KEY}`. */
+/** Matches a variable in a config value: `${PROVIDER:KEY}` or `${PROVIDER:PATH:KEY}`. */
 const variable = /\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}/g;
 
 type ValueOf = (place: { path: string; key: string }, sources: VariableSources) => string | undefined;
@@ -35,9 +35,9 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
 ]);
 
 /**
- * The settings with their variables resolved. Throws {@link UsageError} for an unresolved variable in a config that has
- * an effect. Other settings stay as written, so that a node also starts with a file that has settings of other
- * programs.
+ * Resolves the variables in a file's settings. Throws {@link UsageError} for a variable that cannot be resolved.
+ * Settings that have no effect in Sluice are left as written, so that settings meant for other programs cannot prevent
+ * the start.
  */
 export function withVariables(
   entries: ReadonlyMap<string, string>,

@@ -27,7 +27,7 @@ function rangeOf({ min, max, orElse }: Definition): string {
   return orElse === undefined ? range : `${range}, or ${orElse}`;
 }
 
-/** The values a config takes, in words: type, human forms and range. */
+/** Describes the valid values of a config for an error message: its type, its forms with units, and its range. */
 function wantedFor(name: string, definition: Definition): string {
   const { type, choices } = definition;
   if (type === "boolean") return "true or false";
@@ -53,9 +53,9 @@ function nounFor(name: string, definition: Definition): string {
 }
 
 /**
- * Parses a value that a user wrote. The error names the config, quotes the value and says what is expected, such as
- * `log.segment.bytes: "10 apples" is not a size; wanted a whole number of bytes or a size such as 10MiB, from 1048576
- * up`.
+ * Parses a config value that a user wrote. An error names the config, quotes the value and says what is expected, such
+ * as `log.segment.bytes: "10 apples" is not a size; expected a whole number of bytes or a size such as 10MiB, from
+ * 1048576 up`.
  */
 export function parseHumanValue(name: string, definition: Definition, text: string): Parsed {
   const shown = definition.type === "password" ? "the value" : `"${text}"`;
@@ -82,12 +82,12 @@ export function plainValue(name: string, definition: Definition, text: string): 
   return formatValue(definition.type, parsed.value, { parsedFrom: text }) ?? text;
 }
 
-/** The most letters by which a typing error differs from the intended name. */
+/** The maximum edit distance at which an unknown name counts as a typo of a known name. */
 const SLIP_LETTERS = 3;
 
 /**
- * The config that was probably meant by a misspelled name; null for known names, and for names that a newer broker may
- * know.
+ * Returns the known config that `name` is probably a typo of. Returns null if `name` is known, or is not similar to any
+ * known name, since a newer broker may know it.
  */
 export function misspelling(name: string, table: Table): string | null {
   return definitionIn(table, name) === undefined ? nearest(name, Object.keys(table), SLIP_LETTERS) : null;

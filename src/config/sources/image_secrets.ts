@@ -1,10 +1,13 @@
-/** Reads key stores and their passwords as Kafka's container images do: from the names of secret files. */
+/**
+ * Supports the variables with which Kafka's container images locate key stores and passwords: each names a file in the
+ * secrets directory.
+ */
 
 import { savedText } from "../../core/text/text_file.ts";
 
 const DIRECTORY = "/etc/kafka/secrets";
 
-/** Variables that contain a file name, and the variables that receive the file's path or content. */
+/** Maps each variable that names a secret file to the variable that receives the file's path or content. */
 const files: Readonly<Record<string, { readonly path?: string; readonly content?: string }>> = {
   KAFKA_SSL_KEYSTORE_FILENAME: { path: "KAFKA_SSL_KEYSTORE_LOCATION" },
   KAFKA_SSL_KEYSTORE_CREDENTIALS: { content: "KAFKA_SSL_KEYSTORE_PASSWORD" },
@@ -14,7 +17,8 @@ const files: Readonly<Record<string, { readonly path?: string; readonly content?
 };
 
 /**
- * Returns the environment with each secret file name replaced by the file's content. Throws the errors of `readFile`.
+ * Returns the environment with each variable that names a secret file replaced by a variable with that file's path or
+ * content. Throws the errors of `readFile`.
  */
 export function withImageSecrets(
   environment: Readonly<Record<string, string | undefined>>,

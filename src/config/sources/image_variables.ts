@@ -1,6 +1,6 @@
 /**
- * The environment variables of Kafka's container images, so that a compose file still works with the image of Sluice:
- * apache/kafka and confluentinc/cp-kafka (`KAFKA_LOG_RETENTION_HOURS`), bitnami/kafka
+ * Reads the environment variables of Kafka's container images, so that an existing compose file works with the Sluice
+ * image. Supports apache/kafka and confluentinc/cp-kafka (`KAFKA_LOG_RETENTION_HOURS`), and bitnami/kafka
  * (`KAFKA_CFG_LOG_RETENTION_HOURS`).
  */
 
@@ -8,13 +8,13 @@ import { baseName } from "../listeners/listener_prefix.ts";
 import { isPluginStorage } from "./plugin_storage.ts";
 import { brokerTable, definitionIn } from "../table.ts";
 
-/** The settings in an image's variables. */
+/** The configs that were found in the environment variables of Kafka's container images. */
 export interface ImageSettings {
   /** Config names and values. */
   readonly entries: readonly (readonly [string, string])[];
   /** The variables that were used. */
   readonly taken: readonly string[];
-  /** Variables with the images' prefix that are not configs. */
+  /** Variables that start with `KAFKA_` but match no known config. */
   readonly unknown: readonly string[];
 }
 
@@ -23,7 +23,7 @@ const forTheImage =
   /^KAFKA_(HEAP_OPTS|OPTS|JMX_|JVM_|GC_|LOG4J_|TOOLS_LOG4J_|VERSION$|HOME$|BASE_DIR$|DEBUG$|MODE$|CLASSPATH|ZOOKEEPER_)/;
 /** Variables that Docker's links and Kubernetes set for a service named kafka. */
 const serviceVariable = /^KAFKA_(.+_)?(SERVICE_(HOST|PORT)|PORT)(_.+)?$/;
-/** Settings of the cluster's id: by apache/kafka and cp-kafka, and by bitnami/kafka. */
+/** The variables that set the cluster id in the images apache/kafka, cp-kafka and bitnami/kafka. */
 const clusterIdVariables = ["CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"];
 
 /** Converts `LOG_RETENTION_HOURS` to a config name: one underscore is a dot, two are an underscore, three a hyphen. */
@@ -38,8 +38,8 @@ function knownName(variable: string): string | null {
 }
 
 /**
- * Reads the variables. An empty one counts as not set, as in the images. `hasListeners`: whether the user's file says
- * where to listen.
+ * Converts the `KAFKA_` variables to configs. An empty variable counts as unset, as in Kafka's images. `hasListeners`
+ * is true if the user's config file sets `listeners`.
  */
 export function imageSettings(
   environment: Readonly<Record<string, string | undefined>>,
@@ -57,7 +57,8 @@ export function imageSettings(
       taken.push(variable);
     } else if (!forTheImage.test(variable) && !serviceVariable.test(variable)) unknown.push(variable);
   }
-  // CLUSTER_ID counts only together with other variables of the images. On its own it may belong to any program.
+  // Uses CLUSTER_ID only if a `KAFKA_` config variable is set too. On its own, such a generic name may belong to
+  // another program.
   const idVariable = clusterIdVariables.find((variable) => environment[variable]);
   if (idVariable !== undefined && (taken.length > 0 || idVariable !== "CLUSTER_ID")) {
     entries.push(["cluster.id", environment[idVariable]!]);
@@ -66,7 +67,10 @@ export function imageSettings(
   return { entries: hasListeners ? entries : withListeners(entries), taken, unknown };
 }
 
-/** With only advertised listeners, the images listen on the same ports of all addresses. */
+/**
+ * If only `advertised.listeners` is set, derives `listeners` from it as Kafka's images do: the same ports, on all
+ * interfaces.
+ */
 function withListeners(entries: readonly [string, string][]): readonly [string, string][] {
   const settings = new Map(entries);
   const advertised = settings.get("advertised.listeners");

@@ -7,7 +7,7 @@ import { listenerSetting } from "../listeners/listener_settings.ts";
 import { securityProtocolOf } from "../listeners/security_protocol.ts";
 
 const FILE_OPTION = /-Djava\.security\.auth\.login\.config==?(?:"([^"]*)"|'([^']*)'|(\S+))/g;
-/** A comment, a quoted string, or any other character. */
+/** Matches one token of a JAAS file: a comment, a quoted string, or any other character. */
 const TOKEN = /\/\/[^\n]*|\/\*[^]*?\*\/|"(?:[^"\\]|\\[^])*"|'(?:[^'\\]|\\[^])*'|[^]/g;
 const SERVER_SECTION = "kafkaserver";
 
@@ -25,7 +25,10 @@ export interface JaasSettings {
   readonly warnings: readonly string[];
 }
 
-/** The entries of each section, by its name in lower case. Errors never quote the text, which has passwords. */
+/**
+ * Parses a JAAS file into the entries of each section, by lower-case section name. Errors never quote the file, because
+ * it contains passwords.
+ */
 function sectionsOf(text: string): Map<string, string[]> {
   const sections = new Map<string, string[]>();
   let entries: string[] | null = null;
@@ -46,7 +49,7 @@ function sectionsOf(text: string): Map<string, string[]> {
   return sections;
 }
 
-/** The listeners with a login that a node opens or connects to, in lower case. */
+/** Returns the lower-case names of the SASL listeners that a node opens or connects to. */
 function saslListeners(config: BrokerConfig): string[] {
   const opened = config.get("listeners").map((text) => text.trim().replace(/:\/\/.*$/, ""));
   const names = [...opened, config.get("controller.listener.names")[0] ?? "CONTROLLER"];

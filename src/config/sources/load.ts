@@ -38,11 +38,11 @@ export interface LoadedConfig {
   readonly config: BrokerConfig;
   /** Warnings about ignored settings. */
   readonly warnings: readonly string[];
-  /** Notes about the source of settings, except flags. */
+  /** Log messages that say which files and environment variables the settings came from. */
   readonly notes: readonly string[];
 }
 
-/** Names of the environment that begin with SLUICE_ and are not configs. */
+/** Environment variables that begin with SLUICE_ but are not broker configs. */
 const otherVariables = new Set([
   ...["SLUICE_BOOTSTRAP", "SLUICE_CLIENT_CONFIG", "SLUICE_CONFIG", "SLUICE_CONTEXT", "SLUICE_DEBUG"],
   ...["SLUICE_NEW_PASSWORD", "SLUICE_PASSWORD", "SLUICE_REGISTRY"],
@@ -55,7 +55,10 @@ export function environmentName(configName: string): string {
   return `SLUICE_${configName.replaceAll(".", "_").toUpperCase()}`;
 }
 
-/** A file with more unknown names than this is not a config file, and suggestions would not help. */
+/**
+ * Upper limit of unknown names that get a spelling suggestion. A file with more of them is probably not a config file
+ * at all.
+ */
 const MAX_SUGGESTIONS = 20;
 
 function unknownName(name: string, suggests: boolean): string {
@@ -102,7 +105,7 @@ class Layers {
     this.#advertisedByDefault = this.settings.get("advertised.listeners");
   }
 
-  /** `broker.id` is the older name of `node.id`. */
+  /** Copies `broker.id`, the older name of `node.id`, to `node.id`. Reports a problem if both are set and differ. */
   settleNodeId(): void {
     const [old, id] = ["broker.id", "node.id"].map((name) => this.settings.get(name));
     if (old === undefined || Number(old.text) < 0) return;
@@ -113,8 +116,8 @@ class Layers {
   }
 
   /**
-   * Uses the environment variables of Amazon's tools, when remote storage is a bucket and no other setting overrides
-   * them.
+   * Adds the configs from the AWS environment variables if remote storage is on S3. Configs that are already set are
+   * kept.
    */
   addAwsVariables(environment: NonNullable<ConfigSources["environment"]>): void {
     if (this.settings.get("remote.storage.url")?.text.startsWith("s3:") !== true) return;
@@ -125,7 +128,10 @@ class Layers {
     this.add("environment", unset, "refuse");
   }
 
-  /** If the config enables remote storage with Kafka's setting, the node must not run without remote storage. */
+  /**
+   * Reports a problem if Kafka's switch for tiered storage is on but `remote.storage.url` is missing. The node must not
+   * silently run without remote storage.
+   */
   checkRemoteStorage(): void {
     const name = "remote.log.storage.system.enable";
     if (this.settings.get(name)?.text !== "true" || this.settings.has("remote.storage.url")) return;
@@ -135,8 +141,8 @@ class Layers {
   }
 
   /**
-   * A log.retention.hours flag must override a log.retention.ms in the file, although the ms name has higher
-   * precedence.
+   * Removes earlier synonyms of the added settings, so that the later source wins. For example, a log.retention.hours
+   * flag must override log.retention.ms in the file, although the ms name normally has precedence.
    */
   #coverSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
     for (const names of sameMeaning) {
@@ -145,8 +151,8 @@ class Layers {
     }
     if (added.has("node.id")) this.settings.delete("broker.id");
     if (added.has("broker.id")) this.settings.delete("node.id");
-    // The default of `advertised.listeners` refers to the default listeners, so it does not apply when `listeners` is
-    // set.
+    // Drops an `advertised.listeners` from the defaults file when `listeners` is set later, because it describes the
+    // default listeners.
     const advertised = this.settings.get("advertised.listeners");
     if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
       this.settings.delete("advertised.listeners");
@@ -220,8 +226,8 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
 }
 
 /**
- * Quotes may be intended in two cases: in a password, and in the name of a directory that already holds data from an
- * earlier start.
+ * Returns a predicate for values whose quotes may be intended: a password, or a log directory that already has data
+ * under its quoted name.
  */
 function mayHaveQuotes({ readFile }: ConfigSources) {
   const hasData = (directory: string) => {

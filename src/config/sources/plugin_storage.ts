@@ -1,6 +1,6 @@
 /**
- * Reads the configs of Aiven's Kafka plugin to find where the plugin stores its objects. A broker that reuses the
- * config file of a Kafka with this plugin then needs no further settings.
+ * Translates the storage configs of Aiven's tiered storage plugin for Kafka into Sluice's configs. A broker can then
+ * reuse the config file of a Kafka with that plugin, without further settings.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -8,7 +8,7 @@ import type { BrokerConfigName } from "../table.ts";
 
 const PREFIX = "rsm.config.";
 
-/** The plugin's configs that have the same meaning under another name here. */
+/** Maps the plugin's config names to the equivalent Sluice configs. */
 const renamed: Readonly<Record<string, BrokerConfigName>> = {
   "storage.s3.region": "remote.storage.region",
   "storage.s3.endpoint.url": "remote.storage.endpoint",
@@ -19,7 +19,7 @@ const renamed: Readonly<Record<string, BrokerConfigName>> = {
   "storage.aws.credentials.file": "remote.storage.credentials.file",
 };
 
-/** The plugin's configs that form the storage URL here. */
+/** The plugin's configs from which `remote.storage.url` is built. */
 const places = ["storage.s3.bucket.name", "storage.root", "key.prefix", "storage.backend.class"];
 
 /** Whether `name` is one of the plugin's configs that set the location of its objects. */
@@ -28,7 +28,7 @@ export function isPluginStorage(name: string): boolean {
   return name.startsWith(PREFIX) && (own in renamed || places.includes(own));
 }
 
-/** The entries with the configs of remote storage in place of the plugin's. Throws UsageError. */
+/** Replaces the plugin's storage configs in `entries` with the equivalent Sluice configs. Throws UsageError. */
 export function withoutPluginStorage(
   entries: Iterable<readonly [string, string]>,
 ): (readonly [string, string])[] {

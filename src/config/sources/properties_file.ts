@@ -1,4 +1,4 @@
-/** Kafka's own config files: the format of Java's Properties. */
+/** Reads and writes the Java .properties format, which Kafka's config files use. */
 
 const escapes: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", f: "\f" };
 
@@ -30,7 +30,7 @@ function* logicalLines(text: string): Generator<string> {
   if (line !== "") yield line;
 }
 
-/** The text that {@link parseProperties} reads as these names and values. */
+/** Formats settings as a .properties text that {@link parseProperties} reads back unchanged. */
 export function formatProperties(settings: Iterable<readonly [string, string]>): string {
   const escaped = (text: string) =>
     text.replaceAll("\\", "\\\\").replaceAll("\n", "\\n").replaceAll("\r", "\\r");
@@ -41,7 +41,7 @@ export function formatProperties(settings: Iterable<readonly [string, string]>):
   return lines.join("");
 }
 
-/** The names and values of a .properties file. A name that occurs twice has its last value, as in Java. */
+/** Parses a .properties file. If a name occurs twice, its last value wins, as in Java. */
 export function parseProperties(text: string): Map<string, string> {
   const found = new Map<string, string>();
   for (const line of logicalLines(text)) {
@@ -52,8 +52,8 @@ export function parseProperties(text: string): Map<string, string> {
 }
 
 /**
- * Removes the quotes that people put around whole values, as in a shell; Java keeps them. If `mayHaveQuotes` says that
- * the quotes may be intended, as in a password, the value is unchanged and causes a warning.
+ * Removes shell-style quotes around whole values, which Java would keep. If `mayHaveQuotes` says that the quotes may be
+ * intended, as in a password, keeps them and returns a warning.
  */
 export function withoutQuotes(
   entries: ReadonlyMap<string, string>,
@@ -62,7 +62,8 @@ export function withoutQuotes(
   const result = { entries: new Map(entries), warnings: [] as string[] };
   for (const [name, value] of entries) {
     const [, quote, inner] = /^(["'])(.*)\1\s*$/s.exec(value) ?? [];
-    // A JAAS line has quotes of its own, and never begins with one.
+    // Always removes the outer quotes of a JAAS value, even if it has inner quotes, because a valid JAAS value never
+    // begins with a quote.
     const isJaas = name.endsWith("sasl.jaas.config");
     if (inner === undefined || (inner.includes(quote!) && !isJaas)) continue;
     if (isJaas || !mayHaveQuotes(name, value.trim())) result.entries.set(name, inner);

@@ -42,7 +42,7 @@ export async function parseYamlConfig(text: string): Promise<Map<string, string>
   const { parseDocument, visit } = await import("yaml");
   let root: unknown;
   try {
-    // The parser's check for duplicate keys is disabled, because it compares each key with all others.
+    // Checks for duplicate keys separately, because the parser's own check takes quadratic time.
     const document = parseDocument(text, { intAsBigInt: true, uniqueKeys: false });
     const [problem] = document.errors;
     if (problem !== undefined) throw problem;

@@ -1,4 +1,7 @@
-/** The table of broker and controller configs, and the rows that inherit from it. */
+/**
+ * The table of broker and controller configs, and a helper for topic and group configs that inherit their defaults from
+ * it.
+ */
 
 import type { Definition } from "../definition.ts";
 import { groupConfigs } from "./group.ts";

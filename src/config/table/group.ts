@@ -1,4 +1,4 @@
-/** Consumer groups and their offsets. */
+/** The broker configs for consumer groups and their offsets. */
 
 import { boolean, choice, int, INT_MAX, list, long, short } from "../definition.ts";
 

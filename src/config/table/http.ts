@@ -1,4 +1,4 @@
-/** The HTTP server and its content. */
+/** The configs of the HTTP server and of the metrics that it serves. */
 
 import { boolean, int, list, long } from "../definition.ts";
 

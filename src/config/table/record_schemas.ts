@@ -13,7 +13,7 @@ const SUBJECT_NAME_STRATEGIES = [
 ] as const;
 export type SubjectNameStrategy = (typeof SUBJECT_NAME_STRATEGIES)[number];
 
-/** Their names in Confluent's server: Java classes. */
+/** The subject name strategies as Confluent's server names them: by Java class. */
 const classNames = SUBJECT_NAME_STRATEGIES.map((name) =>
   `io.confluent.kafka.serializers.subject.${name}` as const
 );

@@ -1,9 +1,14 @@
-/** Shared code for LZ4 and Zstandard frames: both begin with a magic, and some frames must be skipped. */
+/**
+ * Shared code for reading LZ4 and Zstandard frames. In both formats, a frame begins with a magic number, and some
+ * frames are skippable.
+ */
 
 import { corrupt } from "./errors.ts";
 import { uint32At } from "./little_endian.ts";
 
-/** Sixteen magics, 0x184d2a50 to 0x184d2a5f, begin a frame that readers skip. */
+/**
+ * The upper 28 bits of the magic number of a skippable frame (0x184d2a50 to 0x184d2a5f). Readers ignore such frames.
+ */
 const SKIPPABLE_MAGIC = 0x184d2a5;
 
 /**
@@ -15,8 +20,8 @@ export function need(codec: string, bytes: Uint8Array, at: number, length: numbe
 }
 
 /**
- * The position of the first frame with `magic` at or after `from`; the end of `bytes` when only skippable frames
- * follow. Throws DecompressError for anything else.
+ * Returns the position of the first frame with `magic` at or after `from`, or the end of `bytes` if only skippable
+ * frames follow. Throws DecompressError for a truncated frame or an unknown magic number.
  */
 export function findFrame(codec: string, bytes: Uint8Array, from: number, magic: number): number {
   let at = from;

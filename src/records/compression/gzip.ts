@@ -5,22 +5,22 @@ import type { Loop } from "../../core/work/runner.ts";
 import { asUint8Array, decompressThrough, IN_PIECES, runZlib, sendThrough } from "./node_zlib.ts";
 import type { Output } from "./output.ts";
 
-/** Throws DecompressError. */
+/** Decompresses gzip data. Throws DecompressError if the data is corrupt or the output exceeds `maxOutputBytes`. */
 export function gzipDecompress(bytes: Uint8Array, maxOutputBytes: number): Uint8Array<ArrayBuffer> {
   return runZlib("gzip", maxOutputBytes, (maxOutputLength) => zlib.gunzipSync(bytes, { maxOutputLength }));
 }
 
-/** `level` is 1 to 9, or -1 for zlib's default. */
+/** Compresses `bytes` with gzip. `level` is 1 to 9, or -1 for zlib's default. */
 export function gzipCompress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer> {
   return asUint8Array(zlib.gzipSync(bytes, { level }));
 }
 
-/** {@link gzipDecompress} into `output`, in steps. */
+/** Like {@link gzipDecompress}, but appends to `output` and yields to the event loop between chunks. */
 export function gzipDecompressInSlices(bytes: Uint8Array, output: Output, loop: Loop): Promise<void> {
   return decompressThrough(zlib.createGunzip(IN_PIECES), bytes, { codec: "gzip", output, loop });
 }
 
-/** {@link gzipCompress} into `output`, in steps. */
+/** Like {@link gzipCompress}, but appends to `to.output` and yields to the event loop between chunks. */
 export function gzipCompressInSlices(
   bytes: Uint8Array,
   level: number,

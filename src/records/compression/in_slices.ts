@@ -1,4 +1,7 @@
-/** {@link decompress} and {@link compress} in steps, for large payloads, so that other work continues in between. */
+/**
+ * Versions of {@link decompress} and {@link compress} for large payloads. They work in steps, so that they do not block
+ * the event loop.
+ */
 
 import { runSteps, type Work } from "../../core/work/runner.ts";
 import {
@@ -23,15 +26,18 @@ function isSimulated({ loop }: Work): boolean {
   return loop.timers.work !== undefined;
 }
 
-/** See {@link decompress}. `bytes` must not change until it resolves. */
+/**
+ * Like {@link decompress}, but yields to the event loop between steps. `bytes` must not change until the promise
+ * resolves.
+ */
 export async function decompressInSlices(
   codec: CompressionName,
   bytes: Uint8Array,
   { maxOutputBytes, ...work }: Work & { readonly maxOutputBytes: number },
 ): Promise<Uint8Array> {
   if (codec === "none" || isSimulated(work)) return decompress(codec, bytes, maxOutputBytes);
-  // Allocates the maximum size up front. Untouched memory costs nothing, while growing the buffer would copy many
-  // megabytes in one turn.
+  // Allocates the maximum size up front. Untouched memory costs nothing, while growing the buffer would block the event
+  // loop to copy many megabytes.
   const output = new Output(codec, maxOutputBytes, maxOutputBytes);
   switch (codec) {
     case "gzip":
@@ -80,7 +86,10 @@ export function compressPayload(
     : compressInSlices(codec, bytes, work);
 }
 
-/** See {@link compress}. `bytes` must not change until it resolves. */
+/**
+ * Like {@link compress}, but yields to the event loop between steps. `bytes` must not change until the promise
+ * resolves.
+ */
 export async function compressInSlices(
   codec: CompressionName,
   bytes: Uint8Array,
@@ -90,7 +99,7 @@ export async function compressInSlices(
   if (codec === "snappy") return await runSteps(snappyCompressSteps(bytes), work);
   const usedLevel = checkedLevel(codec, level);
   if (codec === "lz4") return await runSteps(lz4CompressSteps(bytes), work);
-  // A safe upper bound: even incompressible data grows by far less.
+  // An upper bound of the compressed size. Even incompressible data grows by far less than this margin.
   const mostBytes = bytes.length + (bytes.length >>> 6) + 1024;
   const to = { output: new Output(codec, mostBytes, mostBytes), loop: work.loop };
   await (codec === "gzip" ? gzipCompressInSlices : zstdCompressInSlices)(bytes, usedLevel, to);

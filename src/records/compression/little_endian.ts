@@ -1,12 +1,13 @@
 /** LZ4 and Zstandard are little-endian, unlike everything else in Kafka. */
 
-/** The unsigned 32-bit number at `at`; the caller has checked that it is there. */
+/** Reads the little-endian uint32 at `at`. The caller must check the bounds. */
 export function uint32At(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }
 
 /**
- * The unsigned 64-bit number at `at`. It is inexact beyond 2^53-1, which is good enough for comparing it with a limit.
+ * Reads the little-endian uint64 at `at`. The result is inexact beyond 2^53-1, which is good enough for comparing it
+ * with a limit.
  */
 export function uint64At(bytes: Uint8Array, at: number): number {
   return uint32At(bytes, at) + uint32At(bytes, at + 4) * 4294967296;

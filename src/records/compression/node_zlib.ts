@@ -45,7 +45,10 @@ export function runZlib(
   return asUint8Array(output);
 }
 
-/** The same bytes, but not as a Buffer, whose `slice` shares memory. */
+/**
+ * Returns a plain Uint8Array view of `buffer`. This avoids Node's Buffer, whose `slice` shares memory instead of
+ * copying.
+ */
 export function asUint8Array(buffer: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(buffer.buffer as ArrayBuffer, buffer.byteOffset, buffer.byteLength);
 }
@@ -63,7 +66,7 @@ export async function decompressThrough(
   }
 }
 
-/** Sends `bytes` through `stream` into `output`, one chunk a step. */
+/** Pipes `bytes` through `stream` into `output`, and yields to the event loop after each chunk. */
 export async function sendThrough(
   stream: Transform,
   bytes: Uint8Array,

@@ -1,11 +1,13 @@
-/** A growing output that never gets larger than its caller allows. */
+/** A growable output buffer with a size limit. */
 
 import { bomb } from "./errors.ts";
 
 /** Collects decompressed bytes; throws DecompressError ("bomb") rather than allocate beyond its limit. */
 export class Output {
   readonly maxBytes: number;
-  /** The bytes so far are the first {@link length}. Valid until the next claim. */
+  /**
+   * The output buffer, whose first {@link length} bytes are filled. The next call of `claim` may replace the buffer.
+   */
   buffer: Uint8Array<ArrayBuffer>;
   length = 0;
   readonly #codec: string;
@@ -21,7 +23,10 @@ export class Output {
     return this.maxBytes - this.length;
   }
 
-  /** The buffer for the next `length` bytes, which the caller must fill now. */
+  /**
+   * Reserves the next `length` bytes of the output and returns a view of them. The caller must fill the view
+   * immediately.
+   */
   claim(length: number): Uint8Array<ArrayBuffer> {
     if (length > this.room) throw bomb(this.#codec, this.maxBytes);
     const end = this.length + length;
@@ -39,7 +44,7 @@ export class Output {
     this.claim(to - from).set(source.subarray(from, to));
   }
 
-  /** The output; a copy only when much room was left over. */
+  /** Returns the output as a view, or as a copy if more than half of the buffer is unused. */
   bytes(): Uint8Array<ArrayBuffer> {
     const view = this.buffer.subarray(0, this.length);
     return this.length * 2 < this.buffer.length ? view.slice() : view;

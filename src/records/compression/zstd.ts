@@ -21,12 +21,12 @@ const MAX_BLOCK_BYTES = 131_072;
 const hasZstd = typeof zlib.zstdDecompressSync === "function";
 
 /**
- * The fallback that the package provides for older Node versions. It works on whole frames, so a large frame takes one
- * long step.
+ * A zstd implementation that the package provides for older Node versions. It processes a whole frame in one call, so a
+ * large frame blocks the event loop for longer.
  */
 interface SpareZstd {
   compress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer>;
-  /** Null when the content has more than `capacity` bytes. Throws for a corrupt frame. */
+  /** Decompresses one frame. Returns null if the output exceeds `capacity` bytes. Throws for a corrupt frame. */
   decompress(frame: Uint8Array, capacity: number): Uint8Array<ArrayBuffer> | null;
 }
 
@@ -43,7 +43,7 @@ function spareZstd(): SpareZstd {
 
 interface Frame {
   readonly bytes: Uint8Array;
-  /** The content size in the frame header; null when it has none. */
+  /** The decompressed size that the frame header declares; null if the header omits it. */
   readonly contentBytes: number | null;
   readonly blockCount: number;
 }
@@ -101,7 +101,7 @@ export function zstdDecompress(bytes: Uint8Array, maxOutputBytes: number): Uint8
     const room = maxOutputBytes - (output?.length ?? 0);
     if (frame.contentBytes !== null && frame.contentBytes > room) throw bomb("zstd", maxOutputBytes);
     const content = decompressFrame(frame, room);
-    // Nearly always there is one frame, whose output needs no copy.
+    // Fast path: the input is nearly always a single frame, whose output can be returned without a copy.
     if (frame.bytes.length === bytes.length) return content;
     output ??= new Output("zstd", maxOutputBytes);
     appendAll(output, content);
@@ -124,7 +124,9 @@ export async function zstdDecompressInSlices(
   }
 }
 
-/** The frames in `bytes` that have content. Throws DecompressError when they are truncated or malformed. */
+/**
+ * Yields the frames in `bytes`, except skippable frames. Throws DecompressError if a frame is truncated or malformed.
+ */
 function* framesOf(bytes: Uint8Array): Generator<Frame> {
   let at = 0;
   do {
@@ -172,13 +174,13 @@ function checkContent(saidBytes: number | null, bytes: number): void {
   throw corrupt("zstd", `got ${bytes} bytes, but the frame declares ${saidBytes}`);
 }
 
-/** `level` is -131072 to 22. */
+/** Compresses `bytes` with Zstandard. `level` is -131072 to 22. */
 export function zstdCompress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer> {
   if (!hasZstd) return spareZstd().compress(bytes, level);
   return asUint8Array(zlib.zstdCompressSync(bytes, optionsFor(bytes, level)));
 }
 
-/** {@link zstdCompress} into `output`, in steps. */
+/** Like {@link zstdCompress}, but appends to `to.output` and yields to the event loop between chunks. */
 export async function zstdCompressInSlices(
   bytes: Uint8Array,
   level: number,
@@ -188,7 +190,9 @@ export async function zstdCompressInSlices(
   await sendThrough(zlib.createZstdCompress(optionsFor(bytes, level)), bytes, to);
 }
 
-/** Writes the content size into the frame, so that readers know how much to allocate. */
+/**
+ * Returns the zlib options. They put the content size into the frame header, so that readers know how much to allocate.
+ */
 function optionsFor(
   bytes: Uint8Array,
   level: number,

@@ -8,19 +8,19 @@ import type { Basis } from "../registry.ts";
 
 export type Level = (typeof COMPATIBILITY_LEVELS)[number];
 
-/** The level of this name, in upper or lower case; null when there is none. */
+/** Parses the name of a compatibility level, ignoring case. Returns null for an unknown name. */
 export function levelOf(name: string): Level | null {
   const level = name.toUpperCase() as Level;
   return COMPATIBILITY_LEVELS.includes(level) ? level : null;
 }
 
-/** A new schema, and its metadata as far as it has any. */
+/** A new schema to check for compatibility, with its subject and optional metadata. */
 export interface Candidate extends Pick<StoredSchema, "subject" | "metadata"> {
   readonly parsed: FencedSchema;
 }
 
 /**
- * The reasons why `candidate` is incompatible with `versions`, which are ordered oldest first; empty if it is
+ * Returns the reasons why `candidate` is incompatible with `versions` (oldest first), or an empty list if it is
  * compatible. The messages match those of Confluent's registry.
  */
 export async function incompatibilities(
@@ -87,8 +87,8 @@ async function reservedFields(
 }
 
 /**
- * If a compatibility group is configured, it names a metadata property. Only versions with the candidate's value for
- * that property are checked.
+ * Returns the versions in the candidate's compatibility group, or all versions if no group is configured. The group
+ * setting names a metadata property; versions with the same value of that property form a group.
  */
 function inGroup(
   { metadata }: Candidate,
@@ -113,15 +113,15 @@ async function differences(
 }
 
 /**
- * The changes that a lenient policy allows in JSON Schema: properties may be added and removed, regardless of the other
+ * Matches the JSON Schema incompatibilities that the LENIENT policy ignores: those caused by adding or removing
  * properties.
  */
 const LENIENT =
   /^(?:(?:ADDITIONAL|UNEVALUATED)_PROPERTIES_(?:NARROWED|REMOVED)|PROPERTY_(?:ADDED_TO_OPEN|(?:ADDED|REMOVED)_NOT_COVERED_BY_PARTIALLY_OPEN)_CONTENT_MODEL)$/;
 
 /**
- * Formats the messages exactly as clients parse them: the two schemas are called "new" and "old", and the rule follows
- * the type in quotes.
+ * Returns the incompatibilities between `reader` and `writer` as messages in the exact format that clients parse. The
+ * messages call the two schemas "new" and "old", and put the rule name in quotes after `errorType`.
  */
 async function shown(
   reader: FencedSchema,

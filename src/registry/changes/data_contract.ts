@@ -3,7 +3,9 @@
 import { isFields } from "../../core/text/exact_json.ts";
 import type { Metadata, RegistryConfig, Rule, RuleSet, StoredSchema } from "../records.ts";
 
-/** The property with the version number, for users who want versions that differ in nothing else. */
+/**
+ * The metadata property that holds the version number. It lets users register versions that are otherwise identical.
+ */
 const VERSION = "confluent:version";
 
 type Contract = Pick<StoredSchema, "metadata" | "ruleSet">;
@@ -11,14 +13,14 @@ type Contract = Pick<StoredSchema, "metadata" | "ruleSet">;
 /** The version number that a schema will get. */
 export interface ComingVersion {
   readonly number: number;
-  /** Whether the client requested a certain version. */
+  /** Whether the client specified a version number in its request. */
   readonly isAsked: boolean;
 }
 
 /**
- * The metadata and rules of a schema: its own, or else those of the previous version. The order of precedence is the
- * subject's overrides, then these values, then the subject's defaults. `version` is null when a schema is only looked
- * up.
+ * Returns the effective metadata and rules of a schema. A schema without its own inherits them from the previous
+ * version. The subject's overrides take precedence over these values, and the subject's defaults apply last. `version`
+ * is null when a schema is only looked up.
  */
 export function contractOf(
   own: Contract,
@@ -47,14 +49,14 @@ export function listsOf(ruleSet: RuleSet | null | undefined): [name: string, rul
   );
 }
 
-/** A rule set of these fields, without those that are null or empty lists. */
+/** Builds a rule set from `fields`, omitting null values and empty lists. */
 export function ruleSetOf(fields: RuleSet): RuleSet {
   return Object.fromEntries(
     Object.entries(fields).filter(([, one]) => one !== null && !(Array.isArray(one) && one.length === 0)),
   );
 }
 
-/** Whether a version has the metadata and rules that were sent. */
+/** Whether the stored version `one` has the same metadata and rules as the schema that the client sent. */
 export function isSameContract(sent: Contract, one: Contract): boolean {
   return textOf(sent.ruleSet) === textOf(one.ruleSet) && textOf(sent.metadata) === textOf(one.metadata);
 }
@@ -73,7 +75,7 @@ export function isSameButForNumber(sent: Contract, one: Contract & Pick<StoredSc
   return isSameContract(without(sent), without(one));
 }
 
-/** Empty parts are ignored. */
+/** Serializes metadata or a rule set for comparison, omitting empty fields. */
 function textOf(part: Metadata | RuleSet | null): string {
   const entries = Object.entries(part ?? {}).filter(([, value]) => value && Object.keys(value).length > 0);
   return JSON.stringify(Object.fromEntries(entries));
@@ -96,7 +98,7 @@ function mergeMetadata(a: Metadata, b: Metadata): Metadata {
   };
 }
 
-/** A rule replaces the rule with the same name. */
+/** Merges two rule sets. A rule in `b` replaces the rule with the same name in `a`. */
 export function mergeRules(a: RuleSet, b: RuleSet): RuleSet {
   const older = new Map(listsOf(a));
   const lists = listsOf(b).map(([kind, newer]) => {

@@ -1,4 +1,7 @@
-/** Deletes versions and subjects: first softly, so that data stay readable, then permanently. */
+/**
+ * Deletes versions and subjects. A soft delete comes first and keeps existing data readable; a permanent delete may
+ * follow.
+ */
 
 import { refusals } from "../errors.ts";
 import type { RegistryRecord, StoredSchema } from "../records.ts";
@@ -52,8 +55,8 @@ export function deleteVersion(
 }
 
 /**
- * The records that permanently delete versions. Throws if a soft-deleted schema refers to one of the versions, because
- * data written with that schema needs their types.
+ * Returns the registry records that permanently delete `versions`. Throws if a soft-deleted schema refers to one of the
+ * versions, because data written with that schema still needs the referenced types.
  */
 function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
   const leaving = new Set(versions);
@@ -67,7 +70,7 @@ function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryR
   ];
 }
 
-/** Throws for a version that others refer to. */
+/** Throws if another schema refers to this version. */
 function checkUnused({ subject, version }: StoredSchema, { state }: Basis): void {
   if (state.referrers(subject, version).length > 0) throw refusals.referenced(subject, version);
 }

@@ -14,7 +14,7 @@ export interface VersionEdit {
   readonly metadata: Metadata | null;
   readonly ruleSet: RuleSet | null;
   readonly rulesToMerge: RuleSet | null;
-  /** By name. */
+  /** The names of the rules to remove. */
   readonly rulesToRemove: readonly string[];
 }
 

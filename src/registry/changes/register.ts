@@ -13,13 +13,13 @@ import { withTags } from "./tagging.ts";
 
 const IMPORTING: readonly string[] = ["IMPORT", "FORWARD"];
 
-/** Throws for a subject that cannot be changed. */
+/** Throws if the subject is in read-only mode. */
 export function checkWritable(subject: string, basis: Basis): void {
   if (!basis.state.modeFor(subject).startsWith("READONLY")) return;
   throw refusals.notPermitted(`Subject ${subject} in context ${contextOf(subject)} is in read-only mode`);
 }
 
-/** The version that a client gets for its schema. */
+/** The result of registering a schema: the new or existing version that matches it. */
 export interface Registration {
   readonly version: StoredSchema;
   /**
@@ -89,7 +89,7 @@ function comparableTo(
   return isImport ? versions.filter((one) => one.version === version) : [];
 }
 
-/** A schema without a text takes the text of the previous version, with different metadata. */
+/** Fills in an empty schema text from the previous version. This lets a client change only the metadata or rules. */
 function whole(sent: SentSchema, previous: StoredSchema | undefined): SentSchema {
   if (sent.schema.trim() !== "") return sent;
   if (previous === undefined) throw refusals.invalidSchema("Empty schema");
@@ -97,7 +97,10 @@ function whole(sent: SentSchema, previous: StoredSchema | undefined): SentSchema
   return { ...sent, schema, schemaType, references };
 }
 
-/** In import mode clients assign the ids, otherwise the registry does. */
+/**
+ * Checks the request against the subject's mode: a schema with an id requires import mode, and a schema without an id
+ * requires read-write mode.
+ */
 function checkMode({ subject, id }: SentSchema, mode: string): void {
   const wanted = id === null ? mode === "READWRITE" : IMPORTING.includes(mode);
   if (wanted) return;
@@ -105,7 +108,10 @@ function checkMode({ subject, id }: SentSchema, mode: string): void {
   throw refusals.notPermitted(`Subject ${subject} in context ${contextOf(subject)} is not in ${name} mode`);
 }
 
-/** The id of a schema: its existing id in another subject, or the next id. */
+/**
+ * Returns the id for a schema: the id that the client sent, else the id of the same schema in this context, else the
+ * next free id. Throws if the client's id belongs to a different schema.
+ */
 function idFor(schema: SentSchema, { state }: Basis): number {
   const context = contextOf(schema.subject);
   if (schema.id === null) return state.idOf(schema, context) ?? state.maxId(context) + 1;
@@ -146,8 +152,8 @@ function stored(
 }
 
 /**
- * Finds the deleted versions that have the newly registered schema. They are no longer needed, unless other schemas
- * refer to them.
+ * Finds the older soft-deleted versions with the same id as the newly registered schema. They can be removed, unless
+ * other schemas refer to them.
  */
 function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.versions(subject, "only").filter((one) =>

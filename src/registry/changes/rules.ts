@@ -6,7 +6,7 @@ import type { Rule, RuleSet } from "../records.ts";
 
 const MAX_NAME_LENGTH = 64;
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_ -]*$/u;
-/** The modes that suit each list of rules. */
+/** The valid rule modes for each list of a rule set. */
 const MODES: Readonly<Record<string, readonly string[]>> = {
   migrationRules: ["UPGRADE", "DOWNGRADE", "UPDOWN"],
   domainRules: ["WRITE", "READ", "WRITEREAD"],
@@ -39,7 +39,7 @@ function checkRule({ name = "", type, mode, onSuccess, onFailure }: Rule, modes:
     );
   }
   if (!type) throw refusals.invalidRules(`Missing rule type in rule '${name}'`);
-  // Clients assume that a rule without a mode fits its list.
+  // The mode is optional: clients assume a mode that is valid for the rule's list.
   if (mode !== undefined && !modes.includes(mode)) {
     throw refusals.invalidRules(`Invalid mode ${mode} in rule '${name}'; expected ${modes.join(", ")}`);
   }

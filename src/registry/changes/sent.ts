@@ -11,22 +11,22 @@ import type { Basis } from "../registry.ts";
 import { contextOf, subjectSeenFrom } from "../subjects.ts";
 import type { TagChanges } from "./tagging.ts";
 
-/** More text than a record can hold. */
+/** The maximum length of a schema's text. A longer text would not fit in a Kafka record. */
 const MAX_SCHEMA_LENGTH = 1_048_576;
 
-/** A schema as it was sent. */
+/** A schema as a client sent it in a request. */
 export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "deleted"> {
-  /** Given in import mode only; null otherwise. */
+  /** The schema id that the client specifies in import mode; null otherwise. */
   readonly id: number | null;
   /** The requested version number; -1 for the newest or a new version; null for any version that has the schema. */
   readonly version: number | null;
-  /** Whether to normalize its text. */
+  /** Whether to normalize the schema's text. */
   readonly normalize: boolean;
-  /** Changes to the tags in its text. */
+  /** Requested changes to the tags in the schema's text. */
   readonly tagging?: TagChanges;
 }
 
-/** A schema that was sent without references, metadata and options. */
+/** Builds a `SentSchema` without references, metadata or options. */
 export function plainSchema(given: Pick<SentSchema, "subject" | "schema" | "schemaType">): SentSchema {
   return {
     ...given,
@@ -40,8 +40,8 @@ export function plainSchema(given: Pick<SentSchema, "subject" | "schema" | "sche
 }
 
 /**
- * The version that has exactly the text that was sent. Most requests match such a version, and so need no parser. This
- * also finds versions from another registry that the parser rejects.
+ * Finds the version whose text is exactly the text that the client sent. Most requests match such a version, so they
+ * need no parsing. This also finds imported versions that the parser rejects.
  */
 export async function findVerbatim(
   sent: SentSchema,
@@ -57,7 +57,7 @@ function isNormalized({ normalize, subject }: SentSchema, { state }: Basis): boo
   return normalize || state.configFor(subject)?.normalize === true;
 }
 
-/** The version of a subject that has this schema; undefined when it is not there. */
+/** Finds the version of the subject that has the schema `sent`. Returns undefined if there is none. */
 export async function lookUp(
   sent: SentSchema,
   basis: Basis,
@@ -77,7 +77,10 @@ export async function lookUp(
     await findNormalized(found.text, alike, basis);
 }
 
-/** Also finds a version that was stored without normalization, or that a release with different rules normalized. */
+/**
+ * Finds a matching version by normalizing each stored version again. A version may have been stored without
+ * normalization, or by a release with different normalization rules.
+ */
 async function findNormalized(
   text: SentSchema,
   versions: readonly StoredSchema[],
@@ -95,7 +98,10 @@ async function findNormalized(
   return undefined;
 }
 
-/** Also finds a version that was normalized by a release that wrote the default 0.0 as 0. */
+/**
+ * Like `find`, but for normalized Avro it treats 0.0 and 0 as equal. An earlier release normalized the default value
+ * 0.0 to 0.
+ */
 export function findRegistered(
   text: SentSchema,
   versions: readonly StoredSchema[],
@@ -108,7 +114,7 @@ export function findRegistered(
   );
 }
 
-/** JSON with 0 in place of 0.0, but not in strings. */
+/** Removes the trailing ".0" from the numbers in a JSON text. Strings stay unchanged. */
 function withoutPoints(json: string): string {
   return json.replace(
     /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d+)\.0(?![\deE])/g,
@@ -116,7 +122,7 @@ function withoutPoints(json: string): string {
   );
 }
 
-/** A schema that is compared with others and not stored. */
+/** Parses a schema for a compatibility check, without storing it. */
 export async function candidateOf(sent: SentSchema, basis: Basis): Promise<Candidate> {
   if (sent.schema.trim() === "") throw refusals.invalidSchema("Empty schema");
   const found = await canonical(sent, basis, "without");
@@ -124,10 +130,13 @@ export async function candidateOf(sent: SentSchema, basis: Basis): Promise<Candi
   return { subject: sent.subject, metadata: sent.metadata, parsed: found.parsed };
 }
 
-/** Throws if a new schema has a flaw and flaws are not allowed. */
+/**
+ * Throws if a new schema uses one reference name for two targets. If validation is enabled, also throws for a flaw such
+ * as an invalid default value.
+ */
 export function checkFlaws({ facts, text }: Canonical, { isStrict, state }: Basis): void {
   const targets = new Map<string, string>();
-  // Skips the check of references for a schema that is imported with its id. It stays as the other registry accepted
+  // Skips the reference check for an imported schema (one with an id), because the source registry has already accepted
   // it.
   for (const { name, subject, version } of text.id === null ? text.references : []) {
     const target = `version ${version} of "${subjectSeenFrom(contextOf(text.subject), subject)}"`;
@@ -139,7 +148,7 @@ export function checkFlaws({ facts, text }: Canonical, { isStrict, state }: Basi
   if (facts.flaw && isChecked) throw unusable(text, facts.flaw);
 }
 
-/** The newest version with the same schema, metadata and rules. */
+/** Finds the newest of `versions` with the same schema, metadata and rules as `sent`. */
 function find(sent: SentSchema, versions: readonly StoredSchema[]): StoredSchema | undefined {
   const references = JSON.stringify(sent.references.map(referenceFields));
   const same = versions.filter((one) =>
@@ -177,7 +186,10 @@ export interface Canonical {
   readonly text: SentSchema;
 }
 
-/** `deleted` tells whether the schema may refer to softly deleted versions. */
+/**
+ * Parses a schema, resolves its references, and computes the text to store. `deleted` says whether the schema may refer
+ * to soft-deleted versions.
+ */
 export async function canonical(
   sent: SentSchema,
   basis: Basis,

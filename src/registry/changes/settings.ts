@@ -1,4 +1,4 @@
-/** Compatibility levels and modes of a subject, a context, or (with null) the whole registry. */
+/** Reads and changes the configs and modes of subjects and contexts. A null subject means the whole registry. */
 
 import { levelOf } from "./compatibility.ts";
 import { refusals } from "../errors.ts";
@@ -8,7 +8,7 @@ import type { Basis, Decision } from "../registry.ts";
 import { checkRules } from "./rules.ts";
 import { contextPrefix, DEFAULT_CONTEXT, parseSubject } from "../subjects.ts";
 
-/** The settings of a subject; with `inScope` also inherited ones. Null when there are none. */
+/** Returns the settings of a subject, or null if it has none. With `inScope`, inherited settings also count. */
 export function configOf(subject: string | null, basis: Basis, inScope: boolean): RegistryConfig | null {
   const { state, defaultLevel } = basis;
   const applied = state.configFor(subject ?? "");
@@ -17,10 +17,10 @@ export function configOf(subject: string | null, basis: Basis, inScope: boolean)
   return { compatibilityLevel: applied?.compatibilityLevel ?? defaultLevel, ...found };
 }
 
-/** New values of settings; null removes one. */
+/** New values of settings. A null value removes that setting. */
 export type ConfigChanges = { readonly [K in keyof RegistryConfig]: RegistryConfig[K] | null };
 
-/** Changes the settings that are named, and returns all that are then set. */
+/** Applies `changes` to the settings of a subject, and returns all its settings after the change. */
 export function changeConfig(
   subject: string | null,
   changes: ConfigChanges,
@@ -42,7 +42,7 @@ export function changeConfig(
   return { records: [{ type: "CONFIG", subject, value }], result: value };
 }
 
-/** Removes the settings, so that the inherited ones apply; returns the removed ones. */
+/** Removes a subject's own settings, so that it inherits settings again. Returns the removed settings. */
 export function removeConfig(subject: string | null, basis: Basis): Decision<RegistryConfig> {
   const result = configOf(subject, basis, false);
   if (result === null) throw refusals.noSubject(subject!);
@@ -51,14 +51,15 @@ export function removeConfig(subject: string | null, basis: Basis): Decision<Reg
   return { records: isSet ? [{ type: "CONFIG", subject, value: null }] : [], result };
 }
 
-/** The mode that is set for a subject; with `inScope` the one that applies to it. */
+/** Returns the subject's own mode. With `inScope`, returns the effective mode, which may be inherited. */
 export function modeOf(subject: string | null, { state }: Basis, inScope: boolean): string | null {
   if (inScope || state.mode(null) === "READONLY_OVERRIDE") return state.modeFor(subject ?? "");
   return state.mode(subject) ?? (subject === null ? "READWRITE" : null);
 }
 
 /**
- * Changes the mode; null removes it. Import mode needs a subject without schemas, unless `isForced`.
+ * Sets the mode of a subject, or removes the mode if `name` is null. Switching to IMPORT fails if schemas exist, unless
+ * `isForced` is set.
  */
 export function changeMode(
   subject: string | null,
@@ -80,8 +81,8 @@ export function changeMode(
 }
 
 /**
- * Removes a mode, so that the inherited one applies; returns the removed one. For a context, `isRecursive` includes the
- * modes of its subjects.
+ * Removes a subject's own mode, so that it inherits the mode again. Returns the removed mode. For a context,
+ * `isRecursive` also removes the modes of its subjects.
  */
 export function removeMode(
   subject: string | null,
@@ -102,7 +103,7 @@ function withoutMode(subject: string | null, { state }: Basis): RegistryRecord[]
   return state.mode(subject) === null ? [] : [{ type: "MODE", subject, value: null }];
 }
 
-/** Removes the subject's or context's own settings when it is deleted. */
+/** Returns the records that remove the config and mode of a subject or context that is being deleted. */
 export function withoutSettings(subject: string, basis: Basis): RegistryRecord[] {
   const hasConfig = basis.state.config(subject) !== null;
   return [
@@ -111,7 +112,7 @@ export function withoutSettings(subject: string, basis: Basis): RegistryRecord[]
   ];
 }
 
-/** Deletes a context without subjects, and its settings. An unknown context is no error. */
+/** Deletes an empty context and its settings. Deleting an unknown context succeeds. */
 export function deleteContext(context: string, basis: Basis): Decision<null> {
   const { state } = basis;
   if (context === DEFAULT_CONTEXT) throw refusals.notPermitted("The default context cannot be deleted");

@@ -24,6 +24,6 @@ export async function withTags(
   const hasFormer = areInherited && previous?.schemaType === sent.schemaType;
   const inherited = hasFormer ? await refusing(basis.schemas.stored(previous, basis.state).tags()) : [];
   const schema = await refusing(parsed.withTags({ toAdd, toRemove, inherited }));
-  // A tagged version stores its version number in its metadata, as if the client had requested that number.
+  // A tag change sets `version` to -1 (the next version), so that the new version stores its number in its metadata.
   return { ...sent, schema, version: sent.version ?? (toAdd.length + toRemove.length > 0 ? -1 : null) };
 }

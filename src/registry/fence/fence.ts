@@ -1,7 +1,7 @@
 /**
- * The fence isolates all work on users' schemas and records. Jobs run in helper processes, which start on first use,
- * exit when idle, and kill themselves at a time or memory limit. Threads are not used, because only Node can limit a
- * thread's memory, and even then only its heap.
+ * The fence is a sandbox for all work on users' schemas and records. Jobs run in helper processes, which start on first
+ * use, exit when idle, and kill themselves at a time or memory limit. Threads are not used, because only Node can limit
+ * a thread's memory, and even then only its heap.
  */
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -14,7 +14,10 @@ import { type Helper, HelperError, HelperProcess, LimitError } from "./helper.ts
 import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
 const MAX_HELPERS = 3;
-/** How many helpers one party may use at a time. All parties that recently exceeded a limit share one such quota. */
+/**
+ * The number of helper processes that one job owner (a topic or subject) may use at a time. All owners that recently
+ * exceeded a limit share a single quota of this size.
+ */
 const MAX_OF_PARTY = 2;
 const SUSPECT_MS = 60_000;
 /** Another helper starts when a job has waited this long. */
@@ -31,9 +34,9 @@ export interface FenceParts {
     readonly timers: Pick<Timers, "after">;
   };
   readonly limits: JobLimits;
-  /** Called when jobs run in this process, without limits, because the platform has no helpers. */
+  /** Called when the platform cannot start helper processes, so that jobs run in this process without limits. */
   readonly onUnfenced?: () => void;
-  /** The parsers for such jobs. */
+  /** Provides the schema parsers for jobs that run in this process. */
   readonly parserOf?: ParserOf;
 }
 
@@ -49,7 +52,7 @@ interface Seat {
   readonly helper: Helper;
   readonly keys: Set<number>;
   keptLength: number;
-  /** Null while it is idle. */
+  /** The owner of the job that the helper is running; null while the helper is idle. */
   party: string | null;
   idle: Timer | null;
 }
@@ -62,7 +65,7 @@ export class Fence {
   readonly #parts: FenceParts;
   readonly #seats = new Set<Seat>();
   readonly #waiting = new Set<Waiting>();
-  /** When each party last exceeded a limit. */
+  /** The time at which each job owner last exceeded a time or memory limit. */
   readonly #suspects = new Map<string, number>();
   readonly #keys = new WeakMap<SchemaSource, number>();
   #nextKey = 0;
@@ -75,9 +78,12 @@ export class Fence {
     this.#parts = parts;
   }
 
-  /** Throws `SchemaError` (a {@link LimitError} when a limit is exceeded) and {@link HelperError}. */
+  /**
+   * Runs `task` in a helper process. Throws `SchemaError` ({@link LimitError} if the job exceeds a limit) or
+   * {@link HelperError}.
+   */
   async run(task: Task, order: Order): Promise<Message<Reply>> {
-    // A helper may have been killed externally, even while it was idle.
+    // Retries once with a new helper process, because a helper may have been killed externally, even while it was idle.
     const reply = await this.#attempt(task, order).catch((error) => {
       if (!(error instanceof HelperError)) throw error;
       for (const seat of this.#seats) if (seat.party === null) this.#remove(seat);
@@ -87,7 +93,7 @@ export class Fence {
     return reply;
   }
 
-  /** Ends the helpers; jobs fail from now on. */
+  /** Stops the helper processes. All waiting and later jobs fail. */
   close(): void {
     this.#isClosed = true;
     this.#starting?.stop();

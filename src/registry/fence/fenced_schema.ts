@@ -1,5 +1,5 @@
 /**
- * A schema that is parsed only in a helper process, behind the fence. Its methods throw `SchemaError`, or
+ * A schema that is parsed only in a sandboxed helper process (the `Fence`). Its methods throw `SchemaError`, or
  * `RegistryError` if no helper is available.
  */
 
@@ -16,7 +16,7 @@ export class FencedSchema {
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;
 
-  /** Nothing is parsed before the first call. */
+  /** Does not parse the schema; the first method call does that. */
   constructor(
     source: SchemaSource,
     fence: Fence,
@@ -28,7 +28,7 @@ export class FencedSchema {
     this.#party = `subject ${options.subject ?? ""}`;
   }
 
-  /** A schema that cannot be parsed is not tried again. */
+  /** Parses the schema and returns its basic properties. The result is cached, and so is a parse error. */
   facts(): Promise<SchemaFacts> {
     return this.#facts ??= this.#ask<SchemaFacts>({ kind: "facts" }).catch((error) => {
       if (!(error instanceof SchemaError)) this.#facts = null;
@@ -36,7 +36,7 @@ export class FencedSchema {
     });
   }
 
-  /** Why it cannot be parsed; null when it can. */
+  /** Returns the schema's parse error message, or null if the schema is valid. */
   whyUnusable(): Promise<string | null> {
     return this.facts().then(() => null, (error) => {
       if (!(error instanceof SchemaError)) throw error;
@@ -53,7 +53,7 @@ export class FencedSchema {
     return this.#ask({ kind: "tags" });
   }
 
-  /** Its canonical text with other tags. */
+  /** Returns the schema's canonical text after applying the tag changes in `edit`. */
   withTags(edit: TagEdit): Promise<string> {
     return this.#ask({ kind: "editTags", edit });
   }

@@ -22,14 +22,14 @@ import {
 
 /** Larger data is written in pieces of this size, because a runtime may copy any data that it cannot write at once. */
 const PIECE_BYTES = 1024 * 1024;
-/** A smaller message is written at once. */
+/** A message with a body below this size is concatenated and sent in a single write. */
 const JOINED_BYTES = 16 * 1024;
-/** How much of the end of a helper's standard error is kept, in characters. */
+/** The number of characters kept from the end of a helper's standard error output. */
 const KEPT_LENGTH = 2_000;
 
-/** A job passed a limit. */
+/** The error for a job that exceeded its time or memory limit. */
 export class LimitError extends SchemaError {
-  /** The index of the item that was being worked on; -1 outside of items. */
+  /** The index of the item (key or value) that was being processed; -1 if there was none. */
   readonly place: number;
 
   constructor(message: string, place: number) {
@@ -38,16 +38,16 @@ export class LimitError extends SchemaError {
   }
 }
 
-/** A helper did not start, or ended for another reason than a limit. */
+/** The error for a helper process that failed to start, or that exited without exceeding a limit. */
 export class HelperError extends RegistryError {
   constructor(reason: string) {
     super(50001, `the helper process for schemas ${reason}`);
   }
 }
 
-/** Does one job at a time. */
+/** A worker that runs schema jobs, one at a time. */
 export interface Helper {
-  /** Throws {@link LimitError} and {@link HelperError}; the helper has ended then. */
+  /** Runs a job and returns the reply. Throws {@link LimitError} or {@link HelperError} if the helper exits. */
   run(job: Job, body: readonly Uint8Array[]): Promise<Message<Reply>>;
   stop(): void;
 }

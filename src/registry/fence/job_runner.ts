@@ -1,4 +1,4 @@
-/** Does the jobs inside the fence. Only this file parses users' schemas and reads their records. */
+/** Runs jobs inside the sandboxed helper process. Only this file parses users' schemas and decodes their records. */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -10,10 +10,10 @@ import { tagsIn, withEditedTags } from "./tag_edits.ts";
 import { dataEncoderOf } from "../../schemas/wire_format.ts";
 import type { Job, Message, Problem, Problems, RecordTask, Reply, Task } from "./messages.ts";
 
-/** After this much time or output, a job on records returns the finished items, so that other jobs get a turn. */
+/** After this much time or output, a job on records returns the items finished so far, so that other jobs can run. */
 const TURN_MS = 20;
 const TURN_BYTES = 1024 * 1024;
-/** These bound the reply, which the other process must read. */
+/** Limits on the size of a reply, because the parent process must read all of it. */
 const MAX_FINDINGS = 1_000;
 const MAX_MESSAGE_LENGTH = 2_000;
 const MAX_RESULT_LENGTH = 16 * 1024 * 1024;
@@ -23,7 +23,7 @@ const NO_BODY = new Uint8Array(0);
 export interface RunnerParts {
   readonly parserOf: ParserOf;
   readonly nowMs: () => number;
-  /** Gets the index of the item that is being worked on, and -1 outside of items. */
+  /** The runner writes the index of the current item into this array, or -1 if it is not processing an item. */
   readonly place: Int32Array;
 }
 
@@ -39,7 +39,7 @@ export class JobRunner {
     this.#parts = parts;
   }
 
-  /** The body of the reply is valid until the next job. */
+  /** Runs one job and returns the reply. The reply's body is valid only until the next job starts. */
   async run({ head: job, body }: Message<Job>): Promise<Message<Reply>> {
     this.#parts.place[0] = -1;
     if (job.forgets) this.#schemas.clear();
@@ -148,7 +148,10 @@ function workOf(task: RecordTask, schema: Schema, index: number): Work {
   };
 }
 
-/** Any error affects only this job: deep schemas overflow the stack, for example. */
+/**
+ * Returns the message for an error of a job. Any error fails only that job, even a stack overflow caused by a deeply
+ * nested schema.
+ */
 function reasonOf(error: unknown): string {
   if (error instanceof RangeError && /call stack/.test(error.message)) return "it is nested too deeply";
   return messageOf(error).slice(0, MAX_MESSAGE_LENGTH);

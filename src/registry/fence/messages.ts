@@ -7,8 +7,8 @@ import type { Schema, SchemaSource } from "../../schemas/schema.ts";
 import type { TagEdit } from "./tag_edits.ts";
 
 /**
- * The first line that a helper prints. It has the version, because an upgrade may have replaced the program since this
- * process started.
+ * The first line that a helper process prints. It includes the version, because an upgrade may have replaced the
+ * executable since the parent process started.
  */
 export const GREETING = `sluice ${VERSION} schema helper 1\n`;
 /** The prefix of the line that a helper prints on standard error when it exits at a limit. */
@@ -18,7 +18,7 @@ export const LIMIT_MARK = "limit ";
 export interface JobLimits {
   /** Processor time, in milliseconds. */
   readonly maxMs: number;
-  /** How much the memory of the helper may grow. */
+  /** The maximum memory growth of the helper process, in bytes. */
   readonly maxMemoryBytes: number;
 }
 
@@ -31,11 +31,11 @@ export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames"
  * A task that runs on each item of the body. An item consists of the index of its schema, its length, and its bytes.
  */
 export type RecordTask =
-  /** Gives its JSON. */
+  /** Decodes the item to JSON. */
   | { readonly kind: "decode"; readonly maxJsonBytes: number }
   /** Returns the name of the item's record or message type. */
   | { readonly kind: "inspect"; readonly checksData: boolean }
-  /** Encodes the item's JSON. `messages` has an entry for each schema. */
+  /** Encodes the item from JSON. `messages` names the Protobuf message type for each schema of the job. */
   | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
 
 /** A task that runs on the first schema of a job. A comparison compares it with the second schema. */
@@ -47,7 +47,7 @@ export type Task =
 
 export interface Job {
   readonly task: Task;
-  /** The keys of its schemas. */
+  /** The cache keys of the job's schemas. */
   readonly keys: readonly number[];
   /** The schemas that the helper does not have yet. */
   readonly added: readonly (readonly [key: number, source: SchemaSource])[];
@@ -63,13 +63,18 @@ export interface Reply {
   readonly isSpent?: boolean;
 }
 
-/** The problem with an item. An "invalid" item has no result. With the other kinds, the result may be partial. */
+/**
+ * A problem with one key or value. An "invalid" item has no result. With the other kinds, the result may be partial.
+ */
 export interface Problem {
   readonly kind: "invalid" | "breach" | "remark" | "limit";
   readonly text: string;
 }
 
-/** The result of a {@link RecordTask}. For each processed item, the body has the length and the bytes of its result. */
+/**
+ * The problems that a {@link RecordTask} found, with the index of each item. The results themselves are in the reply's
+ * body, each prefixed with its length.
+ */
 export type Problems = readonly (readonly [index: number, problem: Problem])[];
 
 export interface Message<Head> {
@@ -77,7 +82,7 @@ export interface Message<Head> {
   readonly body: Uint8Array;
 }
 
-/** The bytes before the body of a message. */
+/** Encodes the part of a message before its body: the lengths of head and body, then the head as JSON. */
 export function startOfMessage(head: Job | Reply, bodyBytes: number): Uint8Array {
   const json = encodeUtf8(JSON.stringify(head));
   const bytes = new Uint8Array(8 + json.length);
@@ -88,7 +93,7 @@ export function startOfMessage(head: Job | Reply, bodyBytes: number): Uint8Array
   return bytes;
 }
 
-/** Null when the stream has ended. */
+/** Reads the next message. Returns null if the stream has ended. */
 export async function readMessage<Head>(stream: Pick<InputStream, "read">): Promise<Message<Head> | null> {
   const lengths = await readBytes(stream, 8);
   if (lengths === null) return null;
@@ -98,7 +103,7 @@ export async function readMessage<Head>(stream: Pick<InputStream, "read">): Prom
   return bytes && { head: JSON.parse(decodeUtf8(bytes, 0, headBytes)), body: bytes.subarray(headBytes) };
 }
 
-/** Null when the stream ends too early. */
+/** Reads exactly `length` bytes. Returns null if the stream ends first. */
 export async function readBytes(
   stream: Pick<InputStream, "read">,
   length: number,

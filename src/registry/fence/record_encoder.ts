@@ -1,4 +1,4 @@
-/** Writes keys and values with schemas, behind the fence. */
+/** Encodes keys and values with their schemas, in a sandboxed helper process. */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { SchemaError } from "../../schemas/schema.ts";
@@ -6,22 +6,22 @@ import { bareData, withId } from "../../schemas/wire_format.ts";
 import type { FencedSchema } from "./fenced_schema.ts";
 import { outcomesOf } from "./record_jobs.ts";
 
-/** A schema to write with. */
+/** The schema and options for encoding a key or value. */
 export interface Writer {
-  /** Null for data without a schema id prefix, as written by programs that use no registry. */
+  /** The schema id to put before the data. Null writes no prefix, as programs without a registry do. */
   readonly id: number | null;
   readonly schema: FencedSchema;
-  /** The message of a Protobuf schema; the first one by default. */
+  /** The Protobuf message type to encode. Defaults to the schema's first message. */
   readonly message?: string | undefined;
 }
 
-/** A key or value that is still JSON. */
+/** A key or value as JSON, waiting to be encoded. */
 export interface Unwritten {
   readonly writer: Writer;
   readonly json: string;
 }
 
-/** Throws `SchemaError` for a schema that cannot be parsed, or that lacks the message. */
+/** Throws `SchemaError` if the writer's schema cannot be parsed or lacks the requested Protobuf message. */
 export async function checkWriter({ schema, message }: Writer, party: string): Promise<void> {
   await schema.facts();
   if (message !== undefined) {
@@ -30,8 +30,8 @@ export async function checkWriter({ schema, message }: Writer, party: string): P
 }
 
 /**
- * Yields a result for each part, in order and a few at a time: its bytes prefixed with the schema id, or the reason why
- * it does not match the schema.
+ * Encodes `parts` and yields the results in order, in groups. Each result is the encoded bytes (with the schema id
+ * prefix, if any), or a `SchemaError` if the JSON does not match the schema.
  */
 export async function* encoded(
   parts: readonly Unwritten[],

@@ -1,4 +1,7 @@
-/** Decodes, inspects and encodes many keys and values behind the fence. Each one has its own outcome. */
+/**
+ * Decodes, inspects and encodes many keys and values in sandboxed helper processes. Each key or value succeeds or fails
+ * on its own.
+ */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
@@ -20,7 +23,7 @@ export interface Item {
 }
 
 export interface Outcome {
-  /** Null after an invalid item and at a limit. */
+  /** The result. Null if the item is invalid or exceeded a time or memory limit. */
   readonly bytes: Uint8Array | null;
   readonly problem: Problem | null;
 }
@@ -49,7 +52,8 @@ export async function* outcomesOf(
           task,
           party,
         );
-        // Limits the next job to twice the number of completed items, so that slow items are not sent again and again.
+        // Limits the next job to twice the number of items that this job completed. A job may stop early, and its
+        // remaining items must then be sent again.
         size = Math.min(JOB_ITEMS, 2 * outcomes.length);
       } catch (error) {
         if (error instanceof HelperError && task.kind === "decode") {
@@ -67,7 +71,7 @@ export async function* outcomesOf(
   }
 }
 
-/** Runs one job. Returns the outcomes of the leading items, always at least one. */
+/** Runs one job on the first items of `items`, and returns their outcomes. Always completes at least one item. */
 async function runJob(items: readonly Item[], task: ItemTask, party: string): Promise<Outcome[]> {
   if (task.kind === "decode" && items[0]!.bytes.length > task.maxJsonBytes) {
     return [{
@@ -115,7 +119,7 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
   return outcomes;
 }
 
-/** How many items at the beginning have the same schema. */
+/** Counts the leading items that have the same schema as the first item. */
 function runOf(items: readonly Item[]): number {
   const other = items.findIndex(({ schema }) => schema !== items[0]!.schema);
   return other < 0 ? items.length : other;

@@ -12,7 +12,7 @@ export interface EntityTags {
 export interface TagEdit {
   readonly toAdd: readonly EntityTags[];
   readonly toRemove: readonly EntityTags[];
-  /** The tags of another version, whose records and fields may be gone. */
+  /** Tags inherited from another version. They may name records and fields that no longer exist. */
   readonly inherited: readonly EntityTags[];
 }
 

@@ -1,6 +1,7 @@
 /**
- * Finds the schemas that records refer to, and decides whether to trust the reference. Any bytes that begin with 0 look
- * like a reference: the long 17,000,000 reads as schema 1 and three bytes of data.
+ * Looks up the schemas that records refer to by id, and decides whether the id is real. Any data that starts with a
+ * zero byte looks like a schema id prefix. For example, the long 17,000,000 reads as schema id 1 plus three bytes of
+ * data.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -11,7 +12,7 @@ import type { RecordPart, SchemaData, SchemaName } from "../../schemas/wire_form
 import type { FencedSchema } from "../fence/fenced_schema.ts";
 import { parseSubject } from "../subjects.ts";
 
-/** A schema that a finder returned. The finder may add more fields. */
+/** The result of a schema look-up. Implementations may add more fields. */
 export interface FoundSchema {
   readonly id: number;
   readonly schema: FencedSchema;
@@ -21,7 +22,7 @@ export interface FoundSchema {
   versions?(): readonly { readonly subject: string; readonly version: number }[];
 }
 
-/** The keys or the values of a topic. */
+/** Identifies either all keys or all values of a topic. */
 export interface Column {
   readonly topic: string;
   readonly part: RecordPart;
@@ -36,20 +37,24 @@ export interface FindOptions<Found extends FoundSchema> {
   readonly timeoutMs: number;
 }
 
-/** The size of a long or double. */
+/** The size of a serialized long or double, in bytes. */
 export const NUMBER_BYTES = 8;
 
-/** A schema to decode with. A foreign schema is not registered under any subject that the topic would use. */
+/**
+ * The schema chosen to decode a key or value. `isForeign` means that the schema is not registered under a subject of
+ * this topic.
+ */
 export interface Use<Found> {
   readonly found: Found;
   readonly isForeign: boolean;
   /**
-   * Set when the data may be a plain number instead. If one such value fails to decode, all of them count as numbers.
+   * Set if the data may be a plain number that only looks like a schema id. Once one such value fails to decode, all
+   * such values of the topic are treated as numbers.
    */
   readonly doubt?: { hasNumbers: boolean };
 }
 
-/** The message that explains why data are left as bytes although they could be decoded. */
+/** Returns the message for data that is not decoded because it may be a plain number. */
 export function mayBeNumbers(name: SchemaName): string {
   return `schema ${name} is not registered for this topic, so these bytes may be a plain number rather ` +
     "than a schema id";
@@ -66,23 +71,28 @@ const RETRY_MS = 30_000;
 const UNKNOWN_MS = 1_000;
 /** How many schemas are fetched in parallel. */
 const MAX_TOGETHER = 100;
-/** Error codes from here on mean that the registry failed, and say nothing about the schema. */
+/**
+ * Registry error codes from this value up are server errors. They do not mean that the schema is missing or invalid.
+ */
 const OUTAGES = 50_000;
 const REFUSALS = 40_000;
 const UNKNOWN = "the registry has no such schema, or this user is not authorized to see it";
 
-/** The answer of the registry for a name. */
+/** A cached result of a schema look-up: the schema, or an error message. */
 interface Known<Found> {
   readonly result: Found | string;
-  /** When to ask again, in monotonic milliseconds. */
+  /** The time when this cache entry expires, in monotonic milliseconds. */
   readonly untilMs: number;
-  /** Whether the schema has decoded data of this column that could not be numbers. */
+  /**
+   * Whether the schema's id was also seen in data that cannot be a plain number because of its size. The id is then
+   * trusted for these keys or values.
+   */
   isProven: boolean;
 }
 
 class ColumnSchemas<Found> {
   readonly byName: RecentMap<SchemaName, Known<Found>>;
-  /** No look-ups happen before this time. */
+  /** After a registry failure, schema look-ups are paused until this time. */
   pausedUntilMs = -Infinity;
   outage = "";
   hasNumbers = false;
@@ -104,8 +114,8 @@ export class FoundSchemas<Found extends FoundSchema> {
   }
 
   /**
-   * Looks up the schemas of `named` and returns a function. Given an entry and its size, the function returns the
-   * schema, or the reason why the data are left as bytes.
+   * Looks up the schemas that the entries of `named` refer to. Returns a function that maps an entry and its size to
+   * the schema to decode with, or to the reason for not decoding it.
    */
   async find(
     named: readonly (SchemaData | null)[],
@@ -159,7 +169,8 @@ export class FoundSchemas<Found extends FoundSchema> {
     try {
       result = await this.#options.find(name, column) ?? UNKNOWN;
     } catch (error) {
-      // Recognizes a registry error by its code, which is present regardless of how the error arrived.
+      // Detects a registry error by its `code` rather than its class, because only the code is present on every path by
+      // which the error can arrive.
       const { code } = error as { readonly code?: unknown };
       if (typeof code !== "number" || code < REFUSALS || code >= OUTAGES) throw error;
       result = messageOf(error);
@@ -170,9 +181,10 @@ export class FoundSchemas<Found extends FoundSchema> {
 }
 
 /**
- * Decides whether to trust a schema reference. A schema of this topic is trusted. A schema of another topic, as in
- * copies and dead letters, is trusted unless the data have the size of a number. With that size, keys and plain values
- * are left as bytes, and records are decoded only while all of them match the schema.
+ * Returns a function that decides whether the schema id in a key or value is real. A schema registered for this topic
+ * is always trusted. A schema of another topic (as in copies and dead letters) is trusted if the data's size rules out
+ * a plain number. Otherwise keys and primitive values stay undecoded, and record values are decoded only until one
+ * fails to match the schema.
  */
 async function judgeOf<Found extends FoundSchema>(
   found: Found,

@@ -1,6 +1,6 @@
 /**
- * Reads keys and values that have no schema, in the formats of the serializers of Kafka's Java client. The reader
- * specifies the type.
+ * Decodes keys and values that have no schema, in the formats of Kafka's Java serializers. The caller specifies the
+ * type.
  */
 
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
@@ -13,10 +13,13 @@ export const PLAIN_TYPES = ["long", "int", "short", "double", "uuid", "hex", "st
 export type PlainType = (typeof PLAIN_TYPES)[number];
 
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
-/** Longer data are not converted, because the conversion runs on the broker's thread. */
+/** Larger data is not converted to JSON, because the conversion would block the broker's thread. */
 const MAX_BYTES = 1024 * 1024;
 
-/** For each type: its description, and the conversion to JSON, which returns null for bytes of another type. */
+/**
+ * For each type: a description of the expected bytes, and a function that converts them to JSON. The function returns
+ * null for invalid bytes.
+ */
 const READERS: Readonly<
   Record<PlainType, readonly [wanted: string, read: (bytes: Uint8Array) => string | null]>
 > = {

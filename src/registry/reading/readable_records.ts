@@ -21,20 +21,23 @@ import { type PlainType, readPlain } from "./plain_types.ts";
 
 const PARTS = ["key", "value"] as const;
 const SAMPLE = 64;
-/** The path to the first message of a Protobuf schema. */
+/** The Protobuf message-index prefix that selects the first message of a schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
-/** The size of the cache of records that exceeded a limit. Dashboards request the same records again and again. */
+/**
+ * The maximum number of cached failures for records whose decoding exceeded a limit. They are cached because dashboards
+ * request the same records repeatedly.
+ */
 const MAX_REMEMBERED = 1_000;
 
 /** The result of decoding a key or value. */
 export interface Decoded<Found extends FoundSchema = FoundSchema> {
   /** The JSON as UTF-8; null when the data are left as bytes. */
   readonly json: Uint8Array | null;
-  /** Null when no schema of the registry was used. */
+  /** The registry schema used for decoding; null if none was used. */
   readonly schema: Found | null;
-  /** The reason why the data are left as bytes, or a warning about their JSON. */
+  /** The reason why the data was not decoded, or a warning about the decoded JSON. */
   readonly problem: string | null;
-  /** Whether decoding exceeded a limit of the fence. Such an attempt takes a long time. */
+  /** Whether decoding exceeded the time or memory limit of the helper process. Such an attempt is slow. */
   readonly isAtLimit?: boolean;
 }
 
@@ -58,15 +61,15 @@ export function decodedFields(part: RecordPart, decoded: Decoded | undefined): o
 /** How to read a key or value: as a plain type, or with a schema that the reader supplies. */
 export type ReadAs = PlainType | FencedSchema;
 
-/** The options of a reader. */
+/** Options for reading and decoding fetched records. */
 export interface Reading<Found extends FoundSchema> {
   /** Calls `visit` for each record until it returns false. The default implementation does not pause. */
   readonly walk?: (visit: (record: FetchedRecord) => boolean | Promise<boolean>) => Promise<void>;
-  /** Whether the reader may see a schema; by default everybody may. */
+  /** Whether the user is authorized to see a schema. By default, all schemas are visible. */
   readonly maySee?: (schema: Found) => boolean;
   /**
-   * Awaited after each group of decoded records has been visited, because decoded records may be far larger than their
-   * encoded bytes.
+   * Awaited after each group of decoded records, so that the caller can apply back-pressure. Decoded records may be far
+   * larger than their encoded bytes.
    */
   readonly onProgress?: () => Promise<void>;
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
@@ -81,11 +84,11 @@ type Held<Found extends FoundSchema> = {
   -readonly [K in keyof ReadableRecord<Found>]: ReadableRecord<Found>[K];
 };
 
-/** A key or value that must be decoded behind the fence. */
+/** A key or value that is waiting to be decoded in a helper process. */
 interface Pending<Found extends FoundSchema> extends Item {
   readonly record: number;
   readonly part: RecordPart;
-  /** Null with the reader's own schema. */
+  /** The registry schema to decode with; null if the user supplied the schema. */
   readonly use: Use<Found> | null;
 }
 
@@ -125,14 +128,15 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       const { offset, timestamp } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      // The neighbouring records are needed to decide whether the data are plain numbers.
+      // Eight bytes may be a plain number instead of a schema id. Collects a larger group then, because the
+      // neighbouring records help to decide.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
       return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
     });
     if (group.length > 0) await show();
   }
 
-  /** Resolves with whether `visit` wants more. */
+  /** Decodes a group of records and passes each to `visit`. Resolves to false if `visit` stopped the iteration. */
   async #show(
     records: readonly Held<Found>[],
     { topic, partition }: FetchedRecords,
@@ -230,7 +234,10 @@ function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaDa
   return named === null ? [whole] : [named.data, whole];
 }
 
-/** Picks the reading that matches: with or without an id in front. */
+/**
+ * Picks the successful one of two decoding attempts: with and without a schema id prefix. If both succeeded, reports
+ * the data as ambiguous.
+ */
 function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Decoded<Found>): Decoded<Found> {
   if (second.problem !== null) return first;
   if (first.problem !== null) return second;
@@ -248,7 +255,8 @@ function decodedOf<Found extends FoundSchema>(
   const found = use?.found ?? null;
   if (use?.doubt?.hasNumbers) return { json: null, schema: null, problem: mayBeNumbers(use.found.id) };
   if (problem === null) return { json: bytes, schema: found, problem };
-  // Bytes are never valid JSON by accident, but many bytes are partly valid Avro or Protobuf.
+  // Discards a partial result from another topic's schema, because arbitrary bytes are often partly valid Avro or
+  // Protobuf. JSON is exempt: bytes are never valid JSON by accident.
   const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
   const text = `${found === null ? "the given schema" : `schema ${found.id}`}: ${problem.text}`;
   return {

@@ -1,4 +1,4 @@
-/** Finds the schema that a record names. */
+/** Finds the schema that a record refers to by id or GUID. */
 
 import type { SchemaName } from "../../schemas/wire_format.ts";
 import type { StoredSchema } from "../records.ts";
@@ -18,7 +18,8 @@ export function schemaNamed(name: SchemaName, topic: string, state: RegistryStat
 }
 
 /**
- * Like {@link schemaNamed}, but searches a node's registry. The registry reads its topic only if the name is unknown.
+ * Like {@link schemaNamed}, but searches a node's registry. Reads the latest records of the schemas topic only if the
+ * id or GUID is not in memory.
  */
 export async function findNamed(
   name: SchemaName,

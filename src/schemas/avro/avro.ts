@@ -1,4 +1,4 @@
-/** Avro schemas behind the interface of src/schemas/schema.ts. */
+/** Implements the `Schema` interface of src/schemas/schema.ts for Avro. */
 
 import { decodeText } from "../json_output.ts";
 import type { Schema } from "../schema.ts";
@@ -12,7 +12,7 @@ import { type AvroType, isNamed, nameOf } from "./types.ts";
 
 export function parseAvro(text: string, references: ReadonlyMap<string, string>): Schema<AvroType> {
   const parser = new Parser();
-  // Types that other schemas define are printed as names.
+  // Collects the names of the types that referenced schemas define. These types are printed by name only.
   const referred = [...references.values()].map((one) => parser.parse(one)).filter(isNamed).map(nameOf);
   parser.flaw = null;
   const root = parser.parse(text);

@@ -14,7 +14,7 @@ import {
   simpleNameOf,
 } from "./types.ts";
 
-/** The types that a reader also accepts and converts. */
+/** Avro's type promotions: for each reader type, the other writer types that it can read. */
 const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   long: ["int"],
   float: ["int", "long"],
@@ -54,7 +54,10 @@ class Comparison {
    */
   readonly #known = new Pairs<{ canRead: boolean; readonly isReported: boolean }>();
 
-  /** Nothing is reported without a path, as for a union branch that need not match. */
+  /**
+   * Whether `reader` can read data of `writer`. A null `path` turns off reporting, which is used when trying union
+   * branches.
+   */
   canRead(reader: AvroType, writer: AvroType, path: string | null): boolean {
     const known = this.#known.get(reader, writer);
     if (known !== undefined && (known.canRead || known.isReported || path === null)) return known.canRead;
@@ -106,7 +109,10 @@ class Comparison {
     return this.#report("TYPE_MISMATCH", path, info);
   }
 
-  /** Namespaces do not count, except in an alias. */
+  /**
+   * Whether the reader's name matches the writer's name. Names are compared without their namespaces, but an alias must
+   * match the writer's full name.
+   */
   #hasName(reader: NamedType, writer: NamedType, path: string | null): boolean {
     return simpleNameOf(reader.fullName) === simpleNameOf(writer.fullName) ||
       reader.aliases.includes(writer.fullName) ||
@@ -141,7 +147,10 @@ class Comparison {
     );
   }
 
-  /** Returns false, so that callers can return its result. */
+  /**
+   * Records an incompatibility, unless `path` is null. Always returns false, so that a failed check can return this
+   * call's result.
+   */
   #report(rule: keyof typeof SENTENCES, path: string | null, info: string): false {
     if (path !== null) {
       const place = path === "" ? "/" : path;

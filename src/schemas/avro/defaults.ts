@@ -1,4 +1,4 @@
-/** Default values of fields: JSON in which a value of a union is written without its branch. */
+/** Validates the default values of fields. A default is JSON, in which a union value does not name its branch. */
 
 import { isFields, longOf, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { Pairs } from "../pairs.ts";
@@ -10,7 +10,10 @@ import type { AvroType, RecordType } from "./types.ts";
  */
 const known = new Pairs<boolean>();
 
-/** Whether a JSON value has the type. Like Avro's library, it does not check enum symbols or fixed sizes. */
+/**
+ * Whether `value` is a valid default for `type`. Like Avro's Java library, it does not check enum symbols or fixed
+ * sizes.
+ */
 export function isValidDefault(type: AvroType, value: unknown): boolean {
   switch (type.kind) {
     case "null":
@@ -42,7 +45,10 @@ export function isValidDefault(type: AvroType, value: unknown): boolean {
   }
 }
 
-/** The defaults of the record's own fields are not validated here, but together with those fields. */
+/**
+ * Whether each field of a record has a valid value in `value` or has a default. The field defaults themselves are
+ * validated elsewhere.
+ */
 function hasValidFields({ fields }: RecordType, value: Readonly<Record<string, unknown>>): boolean {
   return fields.every((field) =>
     Object.hasOwn(value, field.name)

@@ -20,16 +20,16 @@ import {
 type Fields = Readonly<Record<string, unknown>>;
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-/** Attributes that have a meaning for some types; Avro's library drops them on the other types. */
+/** Attribute names that Avro reserves for some types. Avro's Java library drops them on all other types. */
 const RESERVED = new Set(
   ["type", "name", "namespace", "doc", "aliases", "fields", "items", "values", "size", "symbols"],
 );
 const FIELD_RESERVED = new Set(["name", "type", "doc", "default", "order", "aliases"]);
-/** How much of a schema a message quotes, in characters. */
+/** The maximum length of schema text quoted in an error message, in characters. */
 const MAX_SHOWN = 400;
 /**
- * Captures comments. An unclosed comment or string extends to the end of the text, so that the search takes linear
- * time.
+ * Matches comments and strings, and captures the comments. An unclosed comment or string extends to the end of the
+ * text, so that the search takes linear time.
  */
 const COMMENT_OR_STRING = /(\/\*[^]*?\*\/|\/\/[^\n]*)|\/\*[^]*|"[^"\\]*(?:\\[^][^"\\]*)*"?/g;
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
@@ -40,7 +40,7 @@ export class Parser {
   readonly #names = new Map<string, NamedType>();
   /** Records whose fields are being parsed. */
   readonly #open = new Set<NamedType>();
-  /** The error in the first invalid default value; null when there is none. */
+  /** The error message for the first invalid default value; null if all defaults are valid. */
   flaw: string | null = null;
 
   parse(text: string): AvroType {
@@ -74,7 +74,7 @@ export class Parser {
     return isPrimitive(kind) ? { kind, attributes } : this.#named(kind, namespace);
   }
 
-  /** The type with a name. */
+  /** Resolves a type name to a primitive type or to a previously defined type. */
   #named(name: string, namespace: string): AvroType {
     if (isPrimitive(name)) return { kind: name, attributes: new Map() };
     const type = this.#names.get(fullNameOf(name, namespace)) ?? this.#names.get(name);
@@ -133,7 +133,7 @@ export class Parser {
     };
   }
 
-  /** The common fields of all named types. */
+  /** Parses the properties that all named types share: name, doc, aliases and attributes. */
   #head(json: Fields, outer: string) {
     const name = json["name"];
     if (typeof name !== "string") throw new SchemaError(`No name in schema: ${shown(json)}`);
@@ -150,7 +150,10 @@ export class Parser {
     return { fullName, doc: docOf(json), aliases, attributes: attributesOf(json, reserved) };
   }
 
-  /** Registers a type under its name. An identical definition may be repeated, which happens in references. */
+  /**
+   * Registers a type under its name. An identical redefinition is allowed, because referenced schemas may define the
+   * same type.
+   */
   #define(type: NamedType): NamedType {
     const known = this.#names.get(type.fullName);
     if (known === undefined) this.#names.set(type.fullName, type);
@@ -161,7 +164,7 @@ export class Parser {
   }
 }
 
-/** Files of schemas may have comments, as in Java. */
+/** Parses the JSON of a schema. Comments are allowed, as in Avro's Java library. */
 function jsonOf(text: string): unknown {
   try {
     return parseExact(text);
@@ -175,7 +178,7 @@ function jsonOf(text: string): unknown {
   }
 }
 
-/** A part of the schema in a message. */
+/** Formats a part of the schema for an error message, truncated if it is long. */
 function shown(json: unknown): string {
   return shortened(printJson(json));
 }
@@ -184,7 +187,9 @@ function shortened(text: string): string {
   return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}...` : text;
 }
 
-/** A name with a dot has its own namespace; ".Name" has no namespace. */
+/**
+ * Returns the full name for `name` in `namespace`. A name with a dot is already a full name; ".Name" has no namespace.
+ */
 function fullNameOf(name: string, namespace: string): string {
   if (name.startsWith(".") && !name.includes(".", 1)) return name.slice(1);
   return name.includes(".") || namespace === "" ? name : `${namespace}.${name}`;
@@ -245,7 +250,10 @@ function sizeOf(json: Fields): number {
   return size;
 }
 
-/** Avro's library accepts invalid default values unless it is configured otherwise. */
+/**
+ * Returns an error message if the field's default value is invalid, otherwise null. It does not throw, because Avro's
+ * library accepts invalid defaults unless configured otherwise.
+ */
 function flawOf(field: Field): string | null {
   if (field.default === undefined || isValidDefault(field.type, field.default)) return null;
   const wanted = shortened(printType(field.type, []));

@@ -1,4 +1,4 @@
-/** Prints types as the JSON of a schema like Avro's Java library, because a registry stores and returns that text. */
+/** Prints a schema as JSON in the same form as Avro's Java library, because a registry stores and returns that text. */
 
 import { plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { typedDefault } from "./typed_default.ts";
@@ -31,7 +31,7 @@ export function definitionOf(type: NamedType): string {
   return new Printer(null, "sorted").definition(type, "");
 }
 
-/** JSON with numbers as Java prints them. */
+/** Prints a value as JSON, with numbers formatted as in Java. */
 export function printJson(value: unknown, order: Order = "as written"): string {
   const number = plainNumber(value);
   if (typeof number === "number") {
@@ -55,7 +55,7 @@ class Printer {
     this.#order = order;
   }
 
-  /** `namespace` is the namespace of the enclosing type. */
+  /** Prints a type as JSON. `namespace` is the namespace of the enclosing type. */
   type(type: AvroType, namespace: string): string {
     if (type.kind === "union") {
       return `[${type.branches.map((branch) => this.type(branch, namespace)).join(",")}]`;
@@ -122,20 +122,23 @@ class Printer {
   }
 }
 
-/** These come first, whatever their names. */
+/** In a normalized schema, these attributes of a logical type are printed first, before the sorted attributes. */
 const LOGICAL_ATTRIBUTES = ["logicalType", "precision", "scale"];
 
 function inOrder<T>(entries: [string, T][], order: Order): [string, T][] {
   return order === "sorted" ? entries.sort(([left], [right]) => left < right ? -1 : 1) : entries;
 }
 
-/** Omits the namespace where a reader would infer it. */
+/** Returns the simple name if the type is in the enclosing `namespace`; otherwise returns the full name. */
 function shortName(fullName: string, namespace: string): string {
   const name = simpleNameOf(fullName);
   return namespaceOf(fullName) === namespace && !isPrimitive(name) ? name : fullName;
 }
 
-/** Whole numbers keep their digits; all others are formatted like `Double.toString`. */
+/**
+ * Formats a JSON number: an integer literal stays unchanged, and other numbers are formatted like Java's
+ * `Double.toString`.
+ */
 function printNumber(text: string): string {
   const number = Number(text);
   if (!/[.eE]/.test(text) || !Number.isFinite(number)) return text;

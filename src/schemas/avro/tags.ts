@@ -1,4 +1,4 @@
-/** Tags in Avro schemas. */
+/** Reads and edits the tags on the records and fields of Avro schemas. */
 
 import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import { editObject, type EditTags } from "../tags.ts";
@@ -11,7 +11,7 @@ export function editTags(canonical: string, edit: EditTags): string {
   return printJson(schema);
 }
 
-/** `outer` is the namespace of the record around the type. */
+/** Calls `edit` for each record and field within `type`. `outer` is the namespace of the enclosing record. */
 function visit(type: unknown, outer: string, edit: EditTags): void {
   if (Array.isArray(type)) { for (const one of type) visit(one, outer, edit); }
   if (!isFields(type)) return;

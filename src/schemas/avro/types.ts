@@ -29,17 +29,17 @@ export interface UnionType {
 
 /** The properties that records, enums and fixed types share. */
 interface Named {
-  /** With the namespace in front, if there is one. */
+  /** The type's name, prefixed with its namespace if it has one. */
   readonly fullName: string;
   readonly doc: string | null;
-  /** Full names. */
+  /** The type's aliases, as full names. */
   readonly aliases: readonly string[];
   readonly attributes: Attributes;
 }
 
 export interface RecordType extends Named {
   readonly kind: "record";
-  /** Errors are records that a protocol declares. */
+  /** Whether the record was declared with the type "error", as in Avro protocols. */
   readonly isError: boolean;
   /** Empty until the record is completely parsed, because its fields may refer to the record itself. */
   readonly fields: readonly Field[];
@@ -49,7 +49,7 @@ export interface Field {
   readonly name: string;
   readonly type: AvroType;
   readonly doc: string | null;
-  /** The JSON value; undefined where there is none. */
+  /** The field's default value as JSON; undefined if it has none. */
   readonly default: unknown;
   readonly order: "ascending" | "descending" | "ignore";
   readonly aliases: readonly string[];
@@ -65,7 +65,7 @@ export interface EnumType extends Named {
 
 export interface FixedType extends Named {
   readonly kind: "fixed";
-  /** In bytes. */
+  /** The size of each value, in bytes. */
   readonly size: number;
 }
 
@@ -80,17 +80,17 @@ export function isNamed(type: AvroType): type is NamedType {
   return type.kind === "record" || type.kind === "enum" || type.kind === "fixed";
 }
 
-/** The name of a type in a union's JSON, which identifies the branch. */
+/** Returns the name that identifies `type` as a union branch in Avro's JSON encoding. */
 export function nameOf(type: AvroType): string {
   return isNamed(type) ? type.fullName : type.kind;
 }
 
-/** The part of a full name before its last dot: "" for none. */
+/** Returns the part of a full name before its last dot, or "" if it has no dot. */
 export function namespaceOf(fullName: string): string {
   return fullName.slice(0, Math.max(0, fullName.lastIndexOf(".")));
 }
 
-/** The part of a full name behind its last dot. */
+/** Returns the part of a full name after its last dot. */
 export function simpleNameOf(fullName: string): string {
   return fullName.slice(fullName.lastIndexOf(".") + 1);
 }

@@ -19,7 +19,7 @@ import type { Definitions, Fields, Subschema } from "./unify.ts";
  */
 export type Check = (value: unknown) => string | null;
 
-/** Other names of formats are the user's own and are not checked. */
+/** The values of `format` that are validated. Any other format is treated as user-defined and ignored. */
 const FORMATS = /^(?:date|time|date-time|email|hostname|ipv4|ipv6|uri|uuid|regex)$/;
 
 export function checkerOf(definitions: Definitions): Check {
@@ -36,7 +36,7 @@ export function checkerOf(definitions: Definitions): Check {
   };
 }
 
-/** A copy of a schema in the form that the library takes. */
+/** Converts a schema to the form that the validation library expects. */
 function prepared(schema: Subschema): Subschema {
   if (typeof schema === "boolean") return schema;
   const { format, pattern, $ref, ...copy } = schema as Record<string, unknown>;
@@ -67,11 +67,11 @@ function prepared(schema: Subschema): Subschema {
 }
 
 /**
- * Reports the most deeply nested error. Among several alternatives, the one that accepts most of the data was probably
- * intended.
+ * Builds one message from the library's errors, using the most deeply nested error. Among several alternatives, the one
+ * that matched deepest into the data was probably the intended one.
  */
 function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown): string {
-  // In the list, each error is followed by the errors that caused it.
+  // Keeps only the root causes. In the library's list, each error is followed by the errors that caused it.
   const causes = errors.filter(({ keywordLocation }, at) => {
     const next = errors[at + 1];
     return next === undefined ||
@@ -91,7 +91,9 @@ function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown):
   }`;
 }
 
-/** The end of "the value must ..." for each keyword; `%` stands for its value. */
+/**
+ * For each keyword, the text that completes the error message "the value must ...". `%` stands for the keyword's value.
+ */
 const WANTED: Readonly<Record<string, string>> = {
   const: "be %",
   minimum: "be at least %",
@@ -125,7 +127,7 @@ function wantedBy({ keyword, keywordLocation, error }: OutputUnit, lookup: Field
   return WANTED[keyword]?.replace("%", () => quoted(limit)) ?? `fit "${keyword}": ${error}`;
 }
 
-/** The steps of a JSON Pointer (RFC 6901) in a URI. */
+/** Splits a URI-encoded JSON Pointer (RFC 6901) into its unescaped segments. */
 function stepsOf(pointer: string): string[] {
   return pointer.split("/").slice(1).map((step) =>
     decodeURIComponent(step).replaceAll("~1", "/").replaceAll("~0", "~")

@@ -1,27 +1,30 @@
-/** The JSON documents that a schema consists of, and where the references between them lead. */
+/** Indexes the JSON documents that a schema consists of, and resolves the references between them. */
 
 import { unescape } from "node:querystring";
 import { isFields } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { metaSchema } from "./keywords.ts";
 
-/** Drafts that have no number are identified by their year. */
+/** A draft of JSON Schema, identified by its number or, from 2019 on, by its year. */
 export type Draft = 4 | 6 | 7 | 2019 | 2020;
 
-/** A schema inside of a document. */
+/** A subschema of a document, with the context that is needed to resolve its references. */
 export interface Place {
   readonly schema: unknown;
   /** The base URI for relative references in this schema. */
   readonly base: string;
   readonly draft: Draft;
-  /** The resources with dynamic anchors on the path to this schema, the outermost first. */
+  /**
+   * The dynamic scope: the URIs of the resources with dynamic anchors that were entered to reach this schema, outermost
+   * first.
+   */
   readonly scope: readonly string[];
 }
 
-/** The URI of a schema that has none. */
+/** The default base URI, for a schema without an `$id`. */
 const NO_URI = "schema:///";
 
-/** The meta-schemas, which describe each draft. */
+/** Matches the URIs of the official meta-schemas of all drafts. */
 const META_SCHEMA = /^https?:\/\/json-schema\.org\/draft/;
 
 /** Keywords whose values are data, where `$id` and similar names have no meaning. */
@@ -42,7 +45,7 @@ export class Documents {
   readonly root: Place;
   /** The referenced schemas, by the reference names under which this schema was registered. */
   readonly #named = new Map<string, Place>();
-  /** Everything with its own URI, including anchors. */
+  /** Subschemas by their URI, including the URIs of anchors. */
   readonly #identified = new Map<string, Place>();
   readonly #places = new WeakMap<object, Place>();
   /** The dynamic anchors of each resource. A recursive anchor has the empty name. */
@@ -57,7 +60,7 @@ export class Documents {
     }
   }
 
-  /** The place of a nested schema. */
+  /** Returns the `Place` (base URI, draft and dynamic scope) of a schema nested in `parent`. */
   placeOf(schema: unknown, parent: Place): Place {
     const place = isFields(schema) && this.#places.get(schema) || { ...parent, schema };
     const { scope } = parent;
@@ -65,7 +68,7 @@ export class Documents {
     return { ...place, scope: isNew ? [...scope, place.base] : scope };
   }
 
-  /** Throws {@link SchemaError} where `reference` leads nowhere. */
+  /** Resolves `reference` relative to `from`. Throws {@link SchemaError} if the target does not exist. */
   find(reference: string, from: Place, { isDynamic }: { readonly isDynamic: boolean }): Place {
     if (META_SCHEMA.test(reference)) {
       const isWhole = /\/schema#?$/.test(reference);
@@ -114,7 +117,7 @@ export class Documents {
     return place;
   }
 
-  /** Notes the URIs and anchors in a schema. */
+  /** Indexes the URIs and anchors of a schema and of all its subschemas. */
   #index(given: Place, isRoot = false): Place {
     const { schema, draft } = given;
     if (Array.isArray(schema)) {
@@ -122,8 +125,8 @@ export class Documents {
     }
     if (!isFields(schema)) return given;
     const id = schema[draft === 4 ? "id" : "$id"];
-    // Older drafts ignore an id next to a `$ref`. The root is an exception here, because many schemas have both at
-    // their root.
+    // Drafts before 2019 ignore an id next to a `$ref`. This code still honours the id of the root, because many
+    // schemas have both keywords there.
     const isIgnored = draft < 2019 && "$ref" in schema && !isRoot;
     const hasUri = typeof id === "string" && !id.startsWith("#") && !isIgnored;
     const place = hasUri ? { ...given, base: resolve(given.base, id).replace(/#.*/, "") } : given;

@@ -1,4 +1,4 @@
-/** JSON Schema behind the interface of src/schemas/schema.ts. */
+/** Implements the `Schema` interface of src/schemas/schema.ts for JSON Schema. */
 
 import { checkNesting, parseExact } from "../../core/text/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -41,7 +41,7 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
     type: "JSON",
     model: definitions,
     canonical: compactJson(text),
-    // Clients name subjects after the title.
+    // The schema's `title` serves as the record name, because clients derive subject names from it.
     recordName: typeof title === "string" ? title : null,
     fieldNames: typeof root === "object" ? Object.keys(root["properties"] ?? {}) : [],
     get normalized() {
@@ -65,7 +65,7 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   return schema;
 }
 
-/** Throws {@link SchemaError}. `what` names the text in the error message. */
+/** Parses JSON. Throws {@link SchemaError} if it is invalid; `what` names the text in the error message. */
 function parseJson(text: string, what: string): unknown {
   try {
     checkNesting(text);

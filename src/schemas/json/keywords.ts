@@ -2,7 +2,7 @@
 
 import type { Draft } from "./documents.ts";
 
-/** The types that keywords distinguish. */
+/** The data types that have keywords of their own. */
 export type Group = "string" | "number" | "object" | "array";
 
 export type Form =
@@ -22,7 +22,7 @@ export type Form =
 
 export interface Keyword {
   readonly form: Form;
-  /** The only type of data that the keyword constrains; all types when omitted. */
+  /** The type of data that the keyword applies to. If omitted, it applies to all types. */
   readonly group?: Group;
   /** The first draft that has this keyword. Set for keywords that older drafts ignore. */
   readonly since?: Draft;
@@ -76,7 +76,7 @@ export const KEYWORDS: Readonly<Record<string, Keyword>> = {
   default: { form: "anything" },
 };
 
-/** The types that `type` can name. */
+/** The valid values of the `type` keyword, each mapped to its group of keywords (null if it has none). */
 export const TYPES: Readonly<Record<string, Group | null>> = {
   string: "string",
   number: "number",

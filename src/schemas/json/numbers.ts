@@ -1,8 +1,11 @@
-/** The checker compares numbers as doubles, and from 2^53 on several integers are the same double. */
+/**
+ * Works around a limit of the validator: it compares numbers as doubles, and from 2^53 on, different integers can be
+ * the same double.
+ */
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.][\d.eE+-]*/g;
 
-/** The magnitudes from 2^53 on in a JSON text. */
+/** Returns the absolute values of all numbers in a JSON text that are at least 2^53. */
 export function largeNumbersIn(json: string): bigint[] {
   return (json.match(STRING_OR_NUMBER) ?? []).flatMap((token) => magnitudeOf(token) ?? []);
 }
@@ -14,8 +17,9 @@ function magnitudeOf(token: string): bigint | undefined {
 }
 
 /**
- * Replaces the large numbers in the data and the schema with distinct doubles that sort in the same order. The original
- * numbers are restored in error messages. Returns null if the numbers are already distinct as doubles.
+ * Returns two functions. `put` replaces the large numbers in a JSON text with distinct doubles of the same order.
+ * `takeBack` restores the original numbers in an error message. Returns null if the numbers are already distinct as
+ * doubles.
  */
 export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   if (!/\d{16}/.test(json)) return null;

@@ -1,13 +1,14 @@
-/** The regular expressions in schemas. */
+/** Compiles the regular expressions in JSON Schemas. */
 
 import { RE2JS } from "re2js";
 
 /**
- * The pattern in a form that JavaScript accepts with the flag `u`, which JSON Schema prescribes; null when JavaScript
- * rejects it.
+ * Rewrites a pattern so that JavaScript accepts it with the `u` flag, which JSON Schema requires. Returns null if
+ * JavaScript still rejects it.
  */
 export function unicodeSource(pattern: string): string | null {
-  // Other languages allow a backslash before any punctuation.
+  // Rewrites escaped punctuation as hex escapes. Other languages allow a backslash before any punctuation, but
+  // JavaScript's `u` mode does not.
   const source = pattern.replace(
     /\\(.)/gs,
     (whole, next: string) =>

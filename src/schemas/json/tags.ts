@@ -1,6 +1,6 @@
 /**
- * Tags in JSON Schema. Paths have a step for each level: `object.items.array.object.price` is the property "price" of
- * the objects in the list "items".
+ * Reads and edits tags in JSON Schema. A tag's path has one segment per nesting level. For example,
+ * `object.items.array.object.price` is the property "price" of the objects in the array "items".
  */
 
 import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
@@ -17,8 +17,8 @@ export function editTags(canonical: string, edit: EditTags): string {
 }
 
 /**
- * `path` is the schema's path with a trailing dot. `names` are the names that the schema has within an enclosing
- * schema.
+ * Calls `edit` for each record and field within `schema`. `path` is the schema's path with a trailing dot. `names`
+ * holds the schema's field name, if it is a property of an enclosing schema.
  */
 function visit(schema: unknown, path: string, names: readonly EntityName[], edit: EditTags): void {
   if (!isFields(schema)) return;
@@ -39,7 +39,8 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
   for (const keyword of COMBINATIONS) {
     const parts = schema[keyword];
     if (!Array.isArray(parts)) continue;
-    // Clients number the parts in this sort order, because it is the only order that equivalent schemas share.
+    // Numbers the subschemas after sorting them by kind, as clients do. Equivalent schemas may list them in different
+    // orders.
     parts.toSorted((a, b) => compareTexts(kindOf(a), kindOf(b))).forEach((part, index) =>
       visit(part, `${path}${keyword.toLowerCase()}.${index}.`, [], edit)
     );
@@ -48,7 +49,7 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
 
 const COMBINATIONS = ["anyOf", "allOf", "oneOf"];
 
-/** The primary kind of a schema, using the names by which clients sort. */
+/** Returns the main kind of a schema, under the name that clients use to sort subschemas. */
 function kindOf(schema: unknown): string {
   if (!isFields(schema)) return "empty";
   if (schema["$ref"] !== undefined) return "reference";

@@ -1,4 +1,4 @@
-/** JSON text in the forms in which schemas and records are stored. Numbers keep the digits that they were written with. */
+/** Formats JSON text for storing schemas and records. Numbers keep their original digits. */
 
 import { endOfString, isFields, printExact } from "../../core/text/exact_json.ts";
 
@@ -21,7 +21,7 @@ export function compactJson(text: string): string {
   }
 }
 
-/** The JSON text of a value, the fields of each object sorted by name. */
+/** Serializes a value as JSON, with the fields of each object sorted by name. */
 export function sortedJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(sortedJson).join(",")}]`;
   if (!isFields(value)) return printExact(value);
@@ -31,7 +31,7 @@ export function sortedJson(value: unknown): string {
   return `{${fields.join(",")}}`;
 }
 
-/** Describes a value in messages. */
+/** Formats a value as JSON for an error message, truncated if it is long. */
 export function quoted(value: unknown): string {
   const text = printExact(value);
   return text.length <= MAX_QUOTED ? text : `${text.slice(0, MAX_QUOTED)}...`;

@@ -12,16 +12,16 @@ import { quoted } from "./text.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** Every `$ref` in a subschema has the form `#/$defs/N`. */
+/** A schema in the unified form, in which every `$ref` has the form `#/$defs/N`. */
 export type Subschema = boolean | Fields;
 
 /** The definitions that a schema consists of; the first one is the schema itself. */
 export type Definitions = readonly Subschema[];
 
-/** The longest allowed chain of references. A longer chain is a cycle. */
+/** The maximum length of a chain of references. A longer chain is treated as a cycle. */
 const MAX_HOPS = 100;
 
-/** Throws {@link SchemaError} for a schema that cannot check any data. */
+/** Converts a schema of any draft to the unified form. Throws {@link SchemaError} if the schema is invalid. */
 export function unify(schema: unknown, references: ReadonlyMap<string, unknown>): Definitions {
   return new Unifier(new Documents(schema, references)).definitions;
 }
@@ -29,7 +29,7 @@ export function unify(schema: unknown, references: ReadonlyMap<string, unknown>)
 class Unifier {
   readonly definitions: Subschema[] = [];
   readonly #documents: Documents;
-  /** The definitions so far, with their numbers. */
+  /** The index in `definitions` of each subschema seen so far, keyed by subschema and dynamic scope. */
   readonly #numbers = new Map<unknown, Map<string, number>>();
   readonly #waiting: { readonly place: Place; readonly path: string }[] = [];
 
@@ -42,10 +42,10 @@ class Unifier {
     }
   }
 
-  /** The number of a definition. */
+  /** Returns the index of a subschema in `definitions`. A new subschema is queued for conversion. */
   #define(place: Place, path: string): number {
-    // Definitions are numbered per scope, because the target of a dynamic reference depends on the resources through
-    // which the schema is reached.
+    // A subschema gets a separate definition for each dynamic scope, because the target of a dynamic reference depends
+    // on that scope.
     const byScope = this.#numbers.get(place.schema) ?? new Map<string, number>();
     const scope = String(place.scope);
     const known = byScope.get(scope);
@@ -81,7 +81,10 @@ class Unifier {
     return Object.keys(unified).length === 0 || unified;
   }
 
-  /** The number of the definition that a reference leads to, skipping definitions that only refer to another one. */
+  /**
+   * Resolves a reference and returns the index of its target in `definitions`. Follows schemas that are only another
+   * reference.
+   */
   #refer(reference: unknown, from: Place, { path, isDynamic }: { path: string; isDynamic: boolean }): number {
     let [next, place] = [reference, from];
     for (let hops = 0; hops < MAX_HOPS; hops++) {
@@ -100,7 +103,7 @@ class Unifier {
     throw new SchemaError(`${path}/$ref: "${reference}" starts a chain of more than ${MAX_HOPS} references`);
   }
 
-  /** The value of a keyword; `at` gives its location. */
+  /** Validates and converts the value of a keyword. `at` is the keyword's location. */
   #value(value: unknown, form: Form, at: { readonly place: Place; readonly path: string }): unknown {
     const { place, path } = at;
     switch (form) {
@@ -123,7 +126,7 @@ class Unifier {
   }
 }
 
-/** A value without schemas in it. */
+/** Validates and returns a keyword value that contains no subschemas. */
 function plainValue(value: unknown, form: Form, path: string): unknown {
   const [isRight, wanted] = PLAIN_FORMS[form]!;
   if (!isRight(value)) throw wrong(path, value, wanted);
@@ -159,7 +162,7 @@ function mapFields(value: unknown, path: string, map: (value: unknown, name: str
   return mapped;
 }
 
-/** The types that data may have; null for all of them. */
+/** Returns the types that the `type` keyword allows, or null if the keyword is absent. */
 function typesOf(schema: Fields, path: string): readonly string[] | null {
   const { type } = schema;
   if (type === undefined) return null;
@@ -171,8 +174,8 @@ function typesOf(schema: Fields, path: string): readonly string[] | null {
 }
 
 /**
- * Whether a keyword constrains data of these types. Schemas may contain keywords for other types, often with invalid
- * values.
+ * Whether a keyword applies in this draft and to these types. Keywords for other types are ignored, because schemas
+ * often give them invalid values.
  */
 function applies(
   keyword: Keyword,
@@ -183,7 +186,7 @@ function applies(
     (keyword.group === undefined || groups === undefined || groups.includes(keyword.group));
 }
 
-/** The same schema with the keywords of draft 2020-12. */
+/** Rewrites the keywords of an older draft to their equivalents in draft 2020-12. */
 function modernized(schema: Fields, draft: Draft): Fields {
   const known = Object.entries(schema).filter(([name]) => (KEYWORDS[name]?.since ?? draft) <= draft);
   const modern: Record<string, unknown> = Object.fromEntries(known);

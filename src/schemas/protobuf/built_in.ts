@@ -1,4 +1,7 @@
-/** Schemas that need no reference in any registry: Google's well-known types, and Confluent's types. */
+/**
+ * Built-in .proto files, which a schema can import without registering a reference: Google's well-known types and
+ * Confluent's types.
+ */
 
 import type { DescFile } from "@bufbuild/protobuf";
 import * as wellKnown from "@bufbuild/protobuf/wkt";
@@ -7,7 +10,7 @@ import { GOOGLE_TYPES } from "./google_types.ts";
 
 const NAMES = "any api descriptor duration empty field_mask source_context struct timestamp type wrappers";
 
-/** Keyed by import name. */
+/** The descriptors of Google's well-known types, keyed by import path. */
 export const builtInFiles: ReadonlyMap<string, DescFile> = new Map(
   NAMES.split(" ").map((name) => [
     `google/protobuf/${name}.proto`,
@@ -19,7 +22,7 @@ const DECIMAL = `syntax = "proto3";
 package confluent.type;
 message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }`;
 
-/** The texts of these files and of Confluent's .proto files. */
+/** The .proto texts of Google's common types and of Confluent's types, keyed by import path. */
 export const builtInTexts: ReadonlyMap<string, string> = new Map([
   ...Object.entries(GOOGLE_TYPES).map(([name, types]) =>
     [`google/type/${name}.proto`, `syntax = "proto3"; package google.type; ${types}`] as const
@@ -38,7 +41,7 @@ extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }
 extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }`,
   ],
   ["confluent/type/decimal.proto", DECIMAL],
-  // The path that older clients use.
+  // An alternative import path for decimal.proto, which older clients use.
   ["confluent/types/decimal.proto", `syntax = "proto3"; import public "confluent/type/decimal.proto";`],
   [
     "confluent/type/variant.proto",

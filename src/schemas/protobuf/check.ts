@@ -1,13 +1,16 @@
-/** Rules of Protobuf that a schema with valid syntax can break. */
+/** Semantic checks of a Protobuf schema, which run after its syntax is parsed. */
 
 import type { DescriptorProto, EnumDescriptorProto, FileDescriptorProto } from "@bufbuild/protobuf/wkt";
 
 import { SchemaError } from "../schema.ts";
 
-/** Numbers of fields that Protobuf keeps for itself. */
+/** The field numbers that Protobuf reserves for its own implementation. */
 const OWN_NUMBERS = { start: 19_000, end: 20_000 };
 
-/** Throws {@link SchemaError}. */
+/**
+ * Validates the enums and messages of a file. Throws {@link SchemaError} for a violation, such as a duplicate or
+ * reserved name or number.
+ */
 export function checkFile(file: FileDescriptorProto): void {
   const isOpen = file.syntax === "proto3";
   for (const type of file.enumType) checkEnum(type, isOpen);

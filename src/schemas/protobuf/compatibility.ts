@@ -1,7 +1,7 @@
 /**
- * The incompatibilities between two Protobuf schemas: the rules of "Updating a message type" in Protobuf's language
- * guide, with the names of Confluent's registry. Messages are matched by name, and fields by number. Names of fields and
- * enums may change.
+ * Finds the incompatibilities between two Protobuf schemas. Applies the rules of "Updating a message type" in
+ * Protobuf's language guide, and reports them under the rule names of Confluent's registry. Messages are matched by
+ * name, and fields by number. Names of fields and enums may change.
  */
 
 import type { DescField, DescFile, DescMessage, ScalarType } from "@bufbuild/protobuf";
@@ -51,7 +51,9 @@ export function incompatibilities(reader: DescFile, writer: DescFile): readonly 
 class Comparison {
   readonly #reader: DescFile;
   readonly #writer: DescFile;
-  /** Messages of other files that were already compared; tracked because they may refer to each other. */
+  /**
+   * Imported messages that were already compared. This prevents endless recursion when messages refer to each other.
+   */
   readonly #compared = new Map<DescMessage, DescMessage>();
   readonly found: Incompatibility[] = [];
 
@@ -87,7 +89,10 @@ class Comparison {
     this.#messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
-  /** A reader keeps only one field of a oneof, so the writer must not be able to set two of these fields together. */
+  /**
+   * Checks changes to oneofs. A reader keeps only one field of a oneof, so the writer must not be able to set two of
+   * those fields together.
+   */
   #oneofs(path: string, reader: DescMessage, writer: DescMessage): void {
     const writers = byNumber(writer);
     for (const oneof of reader.oneofs) {
@@ -142,7 +147,7 @@ class Comparison {
       this.#add("FIELD_NAMED_TYPE_CHANGED", path);
       return;
     }
-    // The messages defined in the two schemas themselves are compared elsewhere.
+    // Compares only imported messages here. `#messages` compares the messages that the two schemas define themselves.
     const isOwn = reader.file === this.#reader && writer.file === this.#writer;
     if (isOwn || reader === writer || this.#compared.get(reader) === writer) return;
     this.#compared.set(reader, writer);
@@ -160,7 +165,7 @@ function byNumber({ fields }: DescMessage): ReadonlyMap<number, DescField> {
   return new Map(fields.map((field) => [field.number, field]));
 }
 
-/** A field, or the key or value of a map. */
+/** The type of a field, or of the key or value of a map. */
 interface Value {
   readonly type: Type | ScalarType;
   readonly message?: DescMessage | undefined;

@@ -1,7 +1,7 @@
 /**
- * The Protobuf data of a record, as Confluent's serializers write it: the path to the message type, then the message.
- * The path lists the indexes of the enclosing types, outermost first, and of the type itself. A single 0 means the
- * first type.
+ * Encodes and parses Protobuf record data in the format of Confluent's serializers: the message indexes, then the
+ * message. The indexes locate the message type in the schema, from the outermost enclosing type inwards. A single 0
+ * means the first type.
  */
 
 import { type DescFile, type DescMessage, fromJson, type Registry, toBinary } from "@bufbuild/protobuf";
@@ -15,10 +15,13 @@ import { parseExact } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { preparedJson } from "./json_input.ts";
 
-/** How many messages an error lists. */
+/** The maximum number of message type names listed in an error. */
 const MAX_NAMED = 20;
 
-/** Finds a message by its name, with or without the package; the first one by default. Throws {@link SchemaError}. */
+/**
+ * Finds a message type by name, with or without the package. Returns the first message type if `name` is omitted.
+ * Throws {@link SchemaError} if there is no match.
+ */
 export function findMessage(file: DescFile, name?: string): DescMessage {
   if (name === undefined) return messageAt(file, [0]);
   const all = [...nestedTypes(file)].filter((type) => type.kind === "message");
@@ -28,7 +31,7 @@ export function findMessage(file: DescFile, name?: string): DescMessage {
   throw new SchemaError(`the schema has no message "${name}"; expected one of ${names}`);
 }
 
-/** The path to the type, and the message of the JSON text. Throws {@link SchemaError}. */
+/** Encodes a JSON text as a message of `type`, prefixed with the message indexes. Throws {@link SchemaError}. */
 export function encodeData(type: DescMessage, types: Registry, json: string): Uint8Array {
   const writer = new ByteWriter();
   const path = pathOf(type);
@@ -49,7 +52,7 @@ function pathOf({ parent, file, proto }: DescMessage): number[] {
   return [...pathOf(parent), parent.proto.nestedType.indexOf(proto)];
 }
 
-/** Reads the path in front of a message, and returns its type. */
+/** Reads the message indexes before a message, and returns the message type that they select. */
 export function readType(file: DescFile, reader: ByteReader): DescMessage {
   const count = reader.readVarint();
   if (count === 0) return file.messages[0] ?? messageAt(file, [0]);
@@ -68,8 +71,8 @@ function messageAt(file: DescFile, path: readonly number[]): DescMessage {
 }
 
 /**
- * Finds the message that a client refers to by index. Map entries are never sent. If the index points to a map entry,
- * the client counts map entries differently.
+ * Finds the message type at a client's index. Clients never send a map entry type. So an index that points to one means
+ * that the client counts map entries differently, and the index is applied to the other types only.
  */
 function messageFor(index: number, messages: readonly DescriptorProto[]): DescriptorProto | undefined {
   if (messages[index]?.options?.mapEntry !== true) return messages[index];

@@ -1,7 +1,7 @@
 /**
- * Converts Protobuf's binary encoding to its JSON mapping, using the library's reader of wire values. The library's
- * `fromBinary` misreads a field with an unexpected wire type, and its `toJson` rejects a whole message if it cannot
- * show one field. Together they are also slower, so they are used only for rare types.
+ * Converts Protobuf's binary encoding to its JSON mapping, using only the low-level wire reader of the Protobuf
+ * library. The library's `fromBinary` misreads a field with an unexpected wire type, and its `toJson` rejects a whole
+ * message if one field has no JSON form. Both are also slower, so they are used only for rare types.
  */
 
 import {
@@ -26,29 +26,29 @@ import type { JsonOutput } from "../json_output.ts";
 const SPECIAL = /^google\.protobuf\.(?:Timestamp|Duration|FieldMask|Struct|Value|ListValue)$/;
 const VALID = { isBreach: false };
 
-/** One occurrence of a field in the data. */
+/** The byte range of one occurrence of a field in the data. */
 type Range = Readonly<Record<"from" | "to", number>>;
 type Ranges = readonly Range[];
 
 const EMPTY: Range = { from: 0, to: 0 };
 
-/** A field, or the key or value of a map. */
+/** The precomputed information for decoding a field, or the key or value of a map. */
 interface Field extends Pick<DescField, "number" | "oneof" | "message" | "enum" | "fieldKind" | "presence"> {
   readonly jsonName: string;
   readonly isStrictText: boolean;
-  /** Undefined for a message or a map; an enum is an int32. */
+  /** The scalar type of the field: int32 for an enum, and undefined for a message or map. */
   readonly scalar: Scalar | undefined;
-  /** The reader's method for a number or a boolean. */
+  /** The name of the `BinaryReader` method that reads a numeric or boolean value of this field. */
   readonly read: "double" | "int64" | "bool";
   readonly wireType: WireType;
-  /** A comma, the field's name and a colon. */
+  /** The JSON text that precedes the field's value: a comma, the quoted name and a colon. */
   readonly label: string;
-  /** The key and the value of a map. */
+  /** For a map field, the layout of an entry (key and value); otherwise null. */
   readonly entry: Layout | null;
 }
 
 interface Layout {
-  /** In the order of their numbers. */
+  /** The fields, sorted by field number. */
   readonly fields: readonly Field[];
   readonly indexByNumber: ReadonlyMap<number, number>;
 }
@@ -100,7 +100,7 @@ let reader = new BinaryReader(bytes);
 let output: JsonOutput;
 let types: Registry;
 
-/** Writes the JSON of a message. `registry` has the types that an Any may hold. */
+/** Decodes a message and writes its JSON to `to`. `registry` has the types that a `google.protobuf.Any` may contain. */
 export function decodeMessage(type: DescMessage, registry: Registry, data: ByteReader, to: JsonOutput): void {
   if (data.bytes !== bytes) reader = new BinaryReader(bytes = data.bytes);
   output = to;
@@ -108,7 +108,7 @@ export function decodeMessage(type: DescMessage, registry: Registry, data: ByteR
   writeMessage(type, [{ from: data.position, to: data.end }]);
 }
 
-/** Several occurrences of a message are merged. */
+/** Writes a message as JSON. If `ranges` holds several occurrences of the message, they are merged. */
 function writeMessage(type: DescMessage, ranges: Ranges): void {
   let layout = layouts.get(type);
   if (layout === undefined) {
@@ -154,7 +154,7 @@ function findFields({ fields, indexByNumber }: Layout, ranges: Ranges): readonly
   return found;
 }
 
-/** Returns the range of the value, without its length or the end tag of its group. */
+/** Skips a value and returns its byte range, excluding the length prefix or the end tag of a group. */
 function skipValue(wireType: WireType): Range {
   const from = reader.pos;
   if (wireType === WireType.LengthDelimited) {
@@ -221,7 +221,7 @@ function writeList(field: Field, ranges: Ranges = []): void {
   enclose(start, "[]");
 }
 
-/** The last entry of a key counts. */
+/** Writes a map field as JSON. If a key occurs more than once, the last entry wins. */
 function writeMap(entry: Layout, ranges: Ranges = []): void {
   const [keyField, valueField] = entry.fields as [Field, Field];
   const values = new Map<string, Ranges | undefined>();
@@ -242,7 +242,10 @@ function writeMap(entry: Layout, ranges: Ranges = []): void {
   enclose(start, "{}");
 }
 
-/** The last occurrence of a scalar wins. A scalar that does not occur has its zero value. */
+/**
+ * Writes one value as JSON. If a scalar occurs more than once, the last occurrence wins; if it is absent, its zero
+ * value is written.
+ */
 function writeValue(
   { message, scalar, enum: symbols, read, isStrictText }: Field,
   ranges: Ranges = [],
@@ -263,7 +266,10 @@ function writeValue(
   } else output.json(`"${value}"`);
 }
 
-/** A message of a type that the schema does not import is shown as base64. */
+/**
+ * Writes a `google.protobuf.Any` as JSON. If the schema does not import the contained type, the value is written as
+ * base64.
+ */
 function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   const url = decodeUtf8(bytes, name.from, name.to);
   if (url === "" && from === to) return output.json("{}");
@@ -283,14 +289,17 @@ function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   output.enter("value");
   writeMessage(type, [{ from, to }]);
   output.path.leave();
-  // For other messages, the fields are written right after the type, so the message's opening brace is replaced with a
-  // comma.
+  // The fields of an ordinary message follow "@type" in the same JSON object, so the message's opening brace is
+  // replaced with a comma.
   if (!isNested && output.position > start + 2) return void (output.buffer[start] = 0x2c);
   if (!isNested) output.position = start;
   output.json("}");
 }
 
-/** Returns false if the JSON mapping cannot represent the value, such as a time after the year 9999. */
+/**
+ * Writes a message with the Protobuf library's JSON conversion. Returns false if the JSON mapping cannot represent the
+ * value, such as a time after the year 9999.
+ */
 function writeByLibrary(type: DescMessage, ranges: Ranges): boolean {
   const parts = ranges.map(({ from, to }) => bytes.subarray(from, to));
   const message = fromBinary(type, parts.length === 1 ? parts[0]! : concatenate(parts));

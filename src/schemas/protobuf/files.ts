@@ -19,14 +19,20 @@ import { interpretOptions, writeOptions } from "./text/options.ts";
 import { parseFile } from "./text/parser.ts";
 import { printFile } from "./text/print.ts";
 
-/** The name of a schema that is not imported. */
+/** The file name given to the main schema, which has no import path. */
 const MAIN = "default";
-/** The text of a .proto file always contains characters outside base64. */
+/**
+ * Detects a schema that is sent as a base64 descriptor. The text of a .proto file never matches, because it always
+ * contains non-base64 characters.
+ */
 const BASE64 = /^[A-Za-z\d+/]{4}[A-Za-z\d+/\s]*(?:=+\s*)?$/;
 
 export interface LinkedFile {
   readonly canonical: string;
-  /** Its `proto` has fully qualified type names, and options both as written and as interpreted. */
+  /**
+   * The linked descriptor. Its `proto` has fully qualified type names, and holds each option both as text and in
+   * interpreted form.
+   */
   readonly descriptor: DescFile;
   readonly flaw: string | null;
 }
@@ -42,7 +48,7 @@ export function linkFile(text: string, references: ReadonlyMap<string, string>):
 class Files {
   readonly #references: ReadonlyMap<string, string>;
   readonly #files = new Map<string, DescFile>();
-  /** Files whose imports are being looked up. */
+  /** The stack of files that are being linked, used to detect import cycles. */
   readonly #open: string[] = [];
   /** Imports that are not among the references. Registries accept such an import if it is needed only for options. */
   readonly #missing: string[] = [];
@@ -86,7 +92,7 @@ class Files {
     return this.link(name, text ?? "").descriptor;
   }
 
-  /** The text of a schema that is sent as the base64 of its descriptor. */
+  /** Converts a base64-encoded file descriptor to .proto text. */
   #textOf(base64: string): string {
     const bytes = fromBase64(base64);
     if (bytes === null) throw new SchemaError("it is neither the text of a .proto file nor base64");
@@ -114,12 +120,12 @@ function linked(file: FileDescriptorProto, imports: readonly DescFile[]): DescFi
 /** All types of a file and its imports, plus the well-known types. */
 export function typesOf(file: DescFile): Registry {
   const files = new Set([...builtInFiles.values(), file]);
-  // The set grows during the iteration.
+  // Collects the transitive imports: the loop also visits the files that it adds to the set.
   for (const { dependencies } of files) for (const imported of dependencies) files.add(imported);
   return createRegistry(...files);
 }
 
-/** The types of files, and of their public imports. */
+/** Returns a type registry with the types of `files` and of their public imports. */
 function registryOf(...files: readonly DescFile[]): Registry {
   return createRegistry(...visibleIn(files));
 }

@@ -1,6 +1,6 @@
 /** Google's common types, which serializers import without a reference (https://github.com/googleapis/googleapis). */
 
-/** The declarations of each file, by its name. */
+/** The .proto declarations of each file in google/type, keyed by file name. */
 export const GOOGLE_TYPES: Readonly<Record<string, string>> = {
   calendar_period:
     `enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2; FORTNIGHT = 3; MONTH = 4;

@@ -1,4 +1,6 @@
-/** Prepares JSON for the library's `fromJson`, which would round some values and accept impossible ones. */
+/**
+ * Prepares JSON for the Protobuf library's `fromJson`, which would otherwise round some values and accept invalid ones.
+ */
 
 import type { DescExtension, DescField, DescMessage, JsonValue, Registry } from "@bufbuild/protobuf";
 import { ScalarType } from "@bufbuild/protobuf";
@@ -8,13 +10,14 @@ import { quoted } from "../json/text.ts";
 import { SchemaError } from "../schema.ts";
 
 const GOOGLE = "google.protobuf.";
-/** Types that hold any JSON, with all numbers as doubles. */
+/** The well-known types that hold arbitrary JSON. They store all numbers as doubles. */
 const ANY_JSON = new Set(["Value", "Struct", "ListValue"].map((name) => GOOGLE + name));
 const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
 
 /**
- * Converts a result of `parseExact` in place. `type` is undefined for scalars and unknown fields. Throws
- * {@link SchemaError} for a value that would change when stored; `fromJson` finds all other errors.
+ * Converts a result of `parseExact` in place into input for `fromJson`. `type` is undefined for scalars and unknown
+ * fields. Throws {@link SchemaError} for a value that `fromJson` would silently change; `fromJson` reports all other
+ * errors.
  */
 export function preparedJson(value: unknown, type: DescMessage | undefined, types: Registry): JsonValue {
   const typeName = type?.typeName ?? "";
@@ -30,7 +33,7 @@ function preparedField(
   field: DescField | DescExtension | undefined,
   types: Registry,
 ): JsonValue {
-  // The digits of a large number would be mistaken for valid base64.
+  // For a bytes field, a large number is not converted to a string, because its digits would be accepted as base64.
   const isBytes = field?.scalar === ScalarType.BYTES || field?.message?.typeName === `${GOOGLE}BytesValue`;
   const prepare = (one: unknown) =>
     isBytes ? plainNumber(one) as JsonValue : preparedJson(one, field?.message, types);
@@ -39,8 +42,8 @@ function preparedField(
 }
 
 /**
- * An `Any` contains the fields of its message directly. The exception is a Google type with its own JSON form, which is
- * in `value`.
+ * Prepares the JSON of an `Any`. It normally holds the fields of its message directly, but a well-known type with a
+ * special JSON form is in `value`.
  */
 function preparedAny(any: Readonly<Record<string, unknown>>, types: Registry): JsonValue {
   const url = any["@type"];
@@ -63,7 +66,7 @@ function fieldOf(type: DescMessage, name: string, types: Registry): DescField | 
   return fields.get(name) ?? (name.startsWith("[") ? types.getExtension(name.slice(1, -1)) : undefined);
 }
 
-/** Replaces the items of an array or the fields of an object. Any other value goes to `convertLeaf`. */
+/** Applies `convert` to each item of an array or each field of an object. Applies `convertLeaf` to any other value. */
 function withChildren(
   value: unknown,
   convert: (child: unknown, name: string) => JsonValue,
@@ -75,11 +78,12 @@ function withChildren(
   return value as JsonValue;
 }
 
-/** Large integers become text, so that they keep their digits. */
+/** Converts integers beyond the safe range to strings, so that they keep all their digits. */
 function withDigits(value: unknown): JsonValue {
   const number = value instanceof WrittenNumber ? Number(value.text) : value;
   if (!Number.isInteger(number) || Number.isSafeInteger(number)) return number as JsonValue;
-  // JavaScript prints the double 1152921504606846976 as 1152921504606847000.
+  // Prefers the original digits, because JavaScript rounds when printing: it prints 1152921504606846976 as
+  // 1152921504606847000.
   return integerDigits(value) ?? (Math.abs(number as number) <= 2 ** 64 ? String(number) : number as number);
 }
 
@@ -95,7 +99,10 @@ function integerDigits(value: unknown): string | undefined {
   return value instanceof WrittenNumber ? /^(-?\d+)(?:\.0+)?$/.exec(value.text)?.[1] : undefined;
 }
 
-/** Validates times here, because the library reads February 30 as a day in March, and "1s500ms" as one second. */
+/**
+ * Validates a Duration or Timestamp. The Protobuf library is too lenient: it reads February 30 as a day in March, and
+ * "1s500ms" as one second.
+ */
 function checkTime(text: string, typeName: string): void {
   if (typeName === `${GOOGLE}Duration` && !DURATION.test(text)) {
     throw new SchemaError(`invalid ${typeName} ${quoted(text)}; expected seconds such as "1.5s"`);

@@ -22,10 +22,10 @@ export function resolveNames(file: FileDescriptorProto, imports: readonly DescFi
   names.resolveIn(file.package, file);
 }
 
-/** The files, and their public imports. */
+/** Returns `files` and all files that they import publicly, directly or indirectly. */
 export function visibleIn(files: readonly DescFile[]): ReadonlySet<DescFile> {
   const visible = new Set(files);
-  // The set grows during the iteration.
+  // Follows public imports transitively: the loop also visits the files that it adds to the set.
   for (const { proto, dependencies } of visible) {
     const names = proto.publicDependency.map((index) => proto.dependency[index]);
     for (const imported of dependencies) if (names.includes(imported.proto.name)) visible.add(imported);
@@ -92,7 +92,7 @@ class Names {
     }
   }
 
-  /** The fully qualified name of the type called `name` in a scope: the innermost match. */
+  /** Resolves a type name to its fully qualified name, searching from the innermost scope outwards. */
   #resolve(scope: string, name: string, wanted?: "message"): string {
     const candidates = name.startsWith(".") ? [name.slice(1)] : candidatesFor(scope, name);
     for (const candidate of candidates) {

@@ -1,4 +1,7 @@
-/** Schemas of Protobuf: the text of a .proto file, or the base64 of a FileDescriptorProto. */
+/**
+ * Implements the `Schema` interface for Protobuf. A schema is the text of a .proto file, or the base64 of a
+ * FileDescriptorProto.
+ */
 
 import { type DescFile, type Registry, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";

@@ -1,4 +1,4 @@
-/** Tags in Protobuf schemas: they are in the options that `confluent/meta.proto` declares. */
+/** Reads and edits tags in Protobuf schemas. Tags are stored in the options that `confluent/meta.proto` declares. */
 
 import type { DescriptorProto, FieldDescriptorProto } from "@bufbuild/protobuf/wkt";
 
@@ -60,7 +60,10 @@ function editElement(
   );
 }
 
-/** The fields of a message in the canonical layout, where the fields of nested messages are indented further. */
+/**
+ * Splits a message-valued option in canonical layout into its top-level fields. Nested fields are recognized by their
+ * deeper indentation.
+ */
 function fieldsIn(message: string): string[] {
   const lines = message.slice(2, -1).replace(/\n$/, "").replace(/^ {2}/gm, "");
   return lines === "" ? [] : lines.split(/,\n(?=[^\s\]}])/);

@@ -14,7 +14,7 @@ export interface Acl {
   readonly permissionType: number;
 }
 
-/** A key that only equal ACLs share. */
+/** Returns a string that uniquely identifies an ACL by all its fields. */
 export function aclKey(acl: Acl): string {
   const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
   return JSON.stringify([
@@ -28,7 +28,7 @@ export function aclKey(acl: Acl): string {
   ]);
 }
 
-/** An ACL in one readable line. */
+/** Formats an ACL as one human-readable line. */
 export function aclText(acl: Acl): string {
   const { principal, host, resourceName } = acl;
   const permission = nameOf(PermissionType, acl.permissionType);

@@ -22,7 +22,7 @@ function indexedOf(acl: Acl): IndexedAcl {
 interface TypeIndex {
   readonly literal: Map<string, IndexedAcl[]>;
   readonly prefixed: Map<string, IndexedAcl[]>;
-  /** The lengths of all prefixes: only these have to be looked up for a name. */
+  /** The distinct lengths of all ACL prefixes. A look-up needs to try only the name's prefixes of these lengths. */
   readonly prefixLengths: Set<number>;
 }
 

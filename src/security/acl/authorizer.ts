@@ -1,7 +1,7 @@
 /**
- * Authorizes requests as Kafka's StandardAuthorizer does: super users may do everything. For others an ACL that
- * denies overrides those that allow, and `allow.everyone.if.no.acl.found` decides about a resource without any ACL.
- * Decisions are cached until the ACLs change, because clients repeat the same operations.
+ * Authorizes requests as Kafka's StandardAuthorizer does. Super users may do everything. For other users, a DENY ACL
+ * overrides any ALLOW ACL. For a resource without any ACL, `allow.everyone.if.no.acl.found` decides. Decisions are
+ * cached until the ACLs change, because clients repeat the same operations.
  */
 
 import type { Principal } from "../principal.ts";
@@ -18,17 +18,20 @@ export interface Client {
   readonly remote: { readonly host: string };
 }
 
-/** ACLs by an arbitrary id; a map that never changes. */
+/** An immutable map of ACLs. Only its values are used. */
 export type AclMap = { values(): Iterable<Acl> };
 
 export interface AuthorizerRules {
-  /** `super.users`, each such as "User:admin". */
+  /** The principals in `super.users`, such as "User:admin". */
   readonly superUsers: ReadonlySet<string>;
-  /** `allow.everyone.if.no.acl.found` */
+  /** Whether everybody may access a resource that has no ACLs (`allow.everyone.if.no.acl.found`). */
   readonly allowsUnruled: boolean;
 }
 
-/** A principal and host, with the cached decisions: by right, then by the name of the resource. */
+/**
+ * A client (principal and host) with its cached authorization decisions, indexed by `Right.id` and then by resource
+ * name.
+ */
 interface Subject {
   readonly isSuper: boolean;
   readonly principal: string;
@@ -36,7 +39,10 @@ interface Subject {
   readonly decisions: (Map<string, boolean> | undefined)[];
 }
 
-/** The operations that an allowed operation implies; denied ones imply nothing. */
+/**
+ * For each operation, the other operations that imply it. For example, an ACL that allows READ also allows DESCRIBE. A
+ * DENY ACL implies nothing.
+ */
 const implied: Readonly<Record<number, readonly number[]>> = {
   [Op.DESCRIBE]: [Op.READ, Op.WRITE, Op.DELETE, Op.ALTER],
   [Op.DESCRIBE_CONFIGS]: [Op.ALTER_CONFIGS],
@@ -44,14 +50,14 @@ const implied: Readonly<Record<number, readonly number[]>> = {
 
 export const EVERYBODY = "User:*";
 /**
- * The maximum size of the cache, which is cleared when full. A limit is needed, because clients choose the cached
- * names.
+ * The maximum number of cached decisions; the cache is cleared when full. A limit is needed, because clients choose the
+ * resource names.
  */
 const MAX_DECISIONS = 100_000;
 
 export class Authorizer {
   readonly #rules: AuthorizerRules;
-  /** Keyed by principal name, then principal type, then host. */
+  /** The decision cache of each client, keyed by principal name, then principal type, then host. */
   readonly #subjects = new Map<string, Map<string, Map<string, Subject>>>();
   #acls: AclMap = new Map();
   #index: AclIndex | null = null;
@@ -61,12 +67,12 @@ export class Authorizer {
     this.#rules = rules;
   }
 
-  /** The current ACLs: a new map whenever one of them changes. */
+  /** The current ACLs. The map is replaced by a new one whenever an ACL changes. */
   get acls(): AclMap {
     return this.#acls;
   }
 
-  /** Sets the ACLs and clears the cache. The same map again changes nothing. */
+  /** Sets the ACLs and clears the decision cache. Does nothing if `acls` is already the current map. */
   useAcls(acls: AclMap): void {
     if (acls === this.#acls) return;
     this.#acls = acls;
@@ -74,7 +80,7 @@ export class Authorizer {
     this.#forget();
   }
 
-  /** Whether a client has a right on the resource of that name. */
+  /** Whether `client` has the permission `right` on the resource called `name`. */
   allows(client: Client, right: Right, name: string): boolean {
     const subject = this.#subjectOf(client);
     if (subject.isSuper) return true;
@@ -82,7 +88,10 @@ export class Authorizer {
     return decisions.get(name) ?? this.#keep(decisions, name, this.#decide(subject, right, name));
   }
 
-  /** Whether a client has a right on any resource. ACLs decide, not which resources exist. */
+  /**
+   * Whether `client` has the permission `right` on at least one resource. The answer depends only on the ACLs, not on
+   * which resources exist.
+   */
   allowsAny(client: Client, right: Right): boolean {
     const subject = this.#subjectOf(client);
     if (subject.isSuper) return true;
@@ -129,7 +138,10 @@ export class Authorizer {
       PermissionType.ALLOW;
   }
 
-  /** As Kafka's `authorizeByResourceType`: implied operations do not count here. */
+  /**
+   * Decides whether the client has a permission on any resource of a type, like Kafka's `authorizeByResourceType`. As
+   * in Kafka, the scan of the ACLs ignores implied operations.
+   */
   #decideAny(subject: Subject, { resourceType, operation }: Right): boolean {
     if (this.#decide(subject, { resourceType, operation, id: 0 }, "hardcode")) return true;
     const allowed: Acl[] = [];
@@ -149,7 +161,7 @@ export class Authorizer {
   }
 }
 
-/** Not a valid name: the key for decisions of {@link Authorizer.allowsAny}. */
+/** The cache key for decisions of {@link Authorizer.allowsAny}. It is not a valid resource name. */
 const ANY_NAME = "\0any";
 
 function isFor(acl: IndexedAcl, { principal, host }: Subject): boolean {

@@ -3,11 +3,14 @@
 import type { Acl } from "./acl.ts";
 import { AclOperation, PatternType, PermissionType, ResourceType, WILDCARD } from "./names.ts";
 
-/** Null matches every text. */
+/** A filter for ACLs. A null string field matches any value. */
 export interface AclFilter {
   readonly resourceType: number;
   readonly resourceName: string | null;
-  /** MATCH finds every pattern that matches a resource of that name. */
+  /**
+   * The pattern type to find. MATCH finds all ACLs that apply to a resource called `resourceName`: literal, prefixed
+   * and wildcard.
+   */
   readonly patternType: number;
   readonly principal: string | null;
   readonly host: string | null;
@@ -24,7 +27,10 @@ export function matchesFilter(acl: Acl, filter: AclFilter): boolean {
     (permissionType === PermissionType.ANY || permissionType === acl.permissionType);
 }
 
-/** Finds ACLs with many filters. Each filter checks only the ACLs of the resource or principal that it names. */
+/**
+ * Searches one set of ACLs efficiently with many filters. Indexes by resource name and principal let each filter check
+ * only its candidates.
+ */
 export class AclSearch<A extends Acl> {
   readonly #all: readonly A[];
   #byName: ReadonlyMap<string, readonly A[]> | null = null;
@@ -60,7 +66,7 @@ function matchesPattern(acl: Acl, { resourceType, resourceName, patternType }: A
     : acl.resourceName === WILDCARD;
 }
 
-/** The unknown part of a filter; null when this program knows all parts. */
+/** Returns an error message if the filter contains an unknown code, otherwise null. */
 export function unknownInFilter(filter: AclFilter): string | null {
   const kinds = [
     ["resourceType", ResourceType],

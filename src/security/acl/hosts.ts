@@ -9,7 +9,7 @@ export type HostPattern =
   | { readonly type: "exact"; readonly host: string }
   | { readonly type: "range"; readonly network: Uint8Array; readonly bits: number };
 
-/** An address in canonical form; other text is unchanged. */
+/** Returns the canonical form of an IP address. Any other text is returned unchanged. */
 export function canonicalHost(host: string): string {
   return parseIp(host)?.join(".") ?? host;
 }
@@ -20,7 +20,7 @@ export function parseHost(text: string): HostPattern {
   return parseRange(text) ?? { type: "exact", host: canonicalHost(text) };
 }
 
-/** Reads `10.0.0.0/8` or `2001:db8::/32`; null when it is neither. */
+/** Parses a CIDR range such as `10.0.0.0/8` or `2001:db8::/32`. Returns null if the text is not a valid range. */
 export function parseRange(text: string): Extract<HostPattern, { type: "range" }> | null {
   const match = /^([^/]+)\/(\d{1,3})$/.exec(text);
   const network = match === null ? null : parseIp(match[1]!, { keepsMapped: true });

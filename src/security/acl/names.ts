@@ -30,7 +30,7 @@ export const AclOperation = {
   TWO_PHASE_COMMIT: 15,
 } as const;
 
-/** How the name in an ACL, or in a filter for ACLs, is compared. Only LITERAL and PREFIXED are stored. */
+/** How the resource name of an ACL or ACL filter is matched. Stored ACLs use only LITERAL and PREFIXED. */
 export const PatternType = { ANY: 1, MATCH: 2, LITERAL: 3, PREFIXED: 4 } as const;
 
 export const PermissionType = { ANY: 1, DENY: 2, ALLOW: 3 } as const;
@@ -41,7 +41,7 @@ export const CLUSTER_NAME = "kafka-cluster";
 /** Matches every name, host or user. */
 export const WILDCARD = "*";
 
-/** The name of a code, such as "TOPIC"; "UNKNOWN" when there is none. */
+/** Returns the name of `code` in the table `names`, such as "TOPIC", or "UNKNOWN" if the code is not in the table. */
 export function nameOf(names: Readonly<Record<string, number>>, code: number): string {
   return Object.entries(names).find(([, value]) => value === code)?.[0] ?? "UNKNOWN";
 }

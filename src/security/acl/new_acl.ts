@@ -1,4 +1,4 @@
-/** Validates new ACLs: Kafka's checks, with its errors. */
+/** Validates new ACLs, with the same checks and errors as Kafka. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Acl } from "./acl.ts";
@@ -6,8 +6,8 @@ import { parseRange } from "./hosts.ts";
 import { AclOperation, CLUSTER_NAME, nameOf, PatternType, PermissionType, ResourceType } from "./names.ts";
 
 /**
- * The maximum number of ACLs that one request may add or remove. It is limited because they form one batch of the
- * metadata log.
+ * The maximum number of ACLs that one request may add or remove. It is limited because all these changes go into one
+ * batch of the metadata log.
  */
 export const MAX_ACLS_PER_REQUEST = 10_000;
 
@@ -18,7 +18,8 @@ export interface AclProblem {
 }
 
 /**
- * Returns the reason why an ACL cannot be added, or null. Address ranges are allowed only if all nodes support them.
+ * Returns the reason why an ACL cannot be added, or null if it is valid. `allowsRanges` says whether all nodes support
+ * CIDR ranges as hosts.
  */
 export function newAclProblem(acl: Acl, options: { readonly allowsRanges: boolean }): AclProblem | null {
   const { resourceType, resourceName, patternType, principal, operation, permissionType } = acl;
@@ -54,7 +55,7 @@ function hostProblem(host: string, allowsRanges: boolean): AclProblem | null {
   return parseRange(host) === null ? invalid(`Invalid CIDR notation '${host}'`) : null;
 }
 
-/** Whether a code is known, and not one that only filters use. */
+/** Whether `code` is valid in a stored ACL: it is known and is not ANY, which only filters may use. */
 function isConcrete(names: Readonly<Record<string, number>>, code: number): boolean {
   return code !== names["ANY"] && Object.values(names).includes(code);
 }

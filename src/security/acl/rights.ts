@@ -9,11 +9,13 @@ import { AclOperation as Op, ResourceType } from "./names.ts";
 export interface Right {
   readonly resourceType: number;
   readonly operation: number;
-  /** A small unique number. */
+  /** A small number that uniquely identifies this right, used as an array index. */
   readonly id: number;
 }
 
-/** The operations for each type of resource, also for the authorized operations of KIP-430. */
+/**
+ * The valid operations for each resource type. They are also the candidates for the authorized operations of KIP-430.
+ */
 export const operationsOf: Readonly<Record<number, readonly number[]>> = {
   [ResourceType.TOPIC]: [
     Op.READ,
@@ -83,17 +85,17 @@ export const ClusterRight = {
   IDEMPOTENT_WRITE: cluster(Op.IDEMPOTENT_WRITE),
 } as const;
 
-/** The resource is the transactional id. */
+/** Permissions on a transactional id. */
 export const TransactionRight = {
   WRITE: transaction(Op.WRITE),
   DESCRIBE: transaction(Op.DESCRIBE),
   TWO_PHASE_COMMIT: transaction(Op.TWO_PHASE_COMMIT),
 } as const;
 
-/** The resource is the id of the token. */
+/** Permissions on a delegation token. The resource name is the token id. */
 export const TokenRight = { DESCRIBE: rightTo(Op.DESCRIBE, ResourceType.DELEGATION_TOKEN) } as const;
 
-/** The resource is the other user, written `User:name`. */
+/** Permissions on the delegation tokens of another user. The resource name is that user, as `User:name`. */
 export const UserRight = {
   CREATE_TOKENS: rightTo(Op.CREATE_TOKENS, ResourceType.USER),
   DESCRIBE_TOKENS: rightTo(Op.DESCRIBE_TOKENS, ResourceType.USER),

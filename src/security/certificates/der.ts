@@ -1,8 +1,11 @@
-/** Reads DER, the binary encoding of certificates. Supports only the part that is needed to read their names. */
+/**
+ * Reads DER, the binary encoding of certificates. Supports only the subset that is needed to read the names in a
+ * certificate.
+ */
 
 import { DecodeError } from "../../core/errors.ts";
 
-/** One value: its tag, its content, and all of its bytes. */
+/** One DER value: its tag, its content, and its complete encoding (`whole`). */
 export interface DerValue {
   readonly tag: number;
   readonly content: Uint8Array;
@@ -14,11 +17,11 @@ export const DerTag = {
   utf8String: 0x0c,
   sequence: 0x30,
   set: 0x31,
-  /** The version of a certificate, which the oldest ones leave out. */
+  /** The tag of a certificate's version field, which version 1 certificates omit. */
   version: 0xa0,
 } as const;
 
-/** The values that follow each other in `bytes`. Throws {@link DecodeError} when they are cut off. */
+/** Parses the consecutive DER values in `bytes`. Throws {@link DecodeError} if a value is truncated. */
 export function derValues(bytes: Uint8Array): DerValue[] {
   const found: DerValue[] = [];
   for (let at = 0; at < bytes.length;) {

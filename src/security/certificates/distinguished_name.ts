@@ -1,6 +1,6 @@
 /**
- * The subject of a certificate as Java writes it (RFC 2253). In Kafka this is the principal's name, which ACLs,
- * quotas and `super.users` contain.
+ * Formats the subject of a certificate as Java does (RFC 2253). Kafka uses this text as the principal name in ACLs,
+ * quotas and `super.users`.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -19,7 +19,7 @@ const keywords: Readonly<Record<string, string>> = {
   "0.9.2342.19200300.100.1.25": "DC",
 };
 
-/** By tag; all but the first three are hardly used any more. */
+/** The character encoding of each ASN.1 string type, by DER tag. Only the first three types are still common. */
 const encodings: Readonly<Record<number, string>> = {
   0x0c: "utf-8",
   0x13: "latin1",
@@ -29,12 +29,15 @@ const encodings: Readonly<Record<number, string>> = {
   0x1e: "utf-16be",
 };
 
-/** The subject of a certificate in DER. Throws {@link DecodeError} when the bytes are no certificate. */
+/**
+ * Returns the subject of a DER-encoded certificate as text. Throws {@link DecodeError} if the bytes are not a
+ * certificate.
+ */
 export function subjectOf(certificate: Uint8Array): string {
   const [signed] = derValues(certificate);
   const [body] = derValues(signed?.content ?? certificate);
   const parts = derValues(body?.content ?? certificate);
-  // Version, serial number, algorithm, issuer, validity, subject.
+  // The subject follows the optional version, the serial number, the algorithm, the issuer and the validity.
   const subject = parts[parts[0]?.tag === DerTag.version ? 5 : 4];
   if (subject?.tag !== DerTag.sequence) throw new DecodeError("read certificate: it has no subject");
   return derValues(subject.content).reverse().map(relativeName).join(",");

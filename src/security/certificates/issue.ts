@@ -9,7 +9,9 @@ import * as x509 from "@peculiar/x509";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const DAY_MS = 86_400_000;
-/** Clocks of other machines may be behind. */
+/**
+ * A certificate's validity starts this long before it is issued, because the clocks of other machines may be behind.
+ */
 const BACKDATED_MS = 3_600_000;
 
 /** A certificate with its private key, both in PEM. */
@@ -26,7 +28,7 @@ export interface Validity {
 /** The holder of a certificate. */
 export interface Holder {
   readonly commonName: string;
-  /** The names and addresses of a server; a client needs none. */
+  /** The host names and IP addresses for a server certificate; empty for a client certificate. */
   readonly hosts: readonly string[];
 }
 
@@ -36,7 +38,7 @@ interface Made {
   readonly extensions: readonly x509.Extension[];
 }
 
-/** An authority that signs itself. */
+/** Creates a self-signed certificate authority. */
 export async function makeAuthority(commonName: string, validity: Validity): Promise<Identity> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const usages = x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign;
@@ -49,7 +51,10 @@ export async function makeAuthority(commonName: string, validity: Validity): Pro
   return await sealed(made, keys, { issuer: made.subject, signingKey: keys.privateKey });
 }
 
-/** Issues a certificate for both server and client authentication, as nodes of a cluster need. */
+/**
+ * Issues a certificate signed by `authority`. If the holder has hosts, the certificate is valid for both server and
+ * client authentication, as cluster nodes need. Otherwise it is valid for client authentication only.
+ */
 export async function issue(authority: Identity, holder: Holder, validity: Validity): Promise<Identity> {
   const issuer = new x509.X509Certificate(authority.certificate);
   const signingKey = await webcrypto.subtle.importKey(
@@ -97,12 +102,15 @@ async function sealed(
   };
 }
 
-/** Nine bytes. The first byte is fixed, which keeps the number positive and its length constant. */
+/**
+ * Returns a random serial number of nine bytes. The first byte is fixed, which keeps the number positive and its length
+ * constant.
+ */
 function serialNumber(): string {
   return `01${randomBytes(8).toString("hex")}`;
 }
 
-/** As a structure, because a text form would need escapes. */
+/** Builds a distinguished name from a structure instead of a string, so that `commonName` needs no escaping. */
 function nameOf(commonName: string): x509.Name {
   return new x509.Name([{ CN: [{ utf8String: commonName }] }]);
 }

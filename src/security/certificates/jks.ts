@@ -1,6 +1,6 @@
 /**
- * Java's own key stores, JKS: keys and certificates one after the other, followed by a SHA-1 of the password and all
- * content. Keys are encrypted with a stream of SHA-1 digests that starts with a salt.
+ * Reads Java's JKS key stores. A store is a sequence of keys and certificates, followed by a SHA-1 of the password and
+ * all content. Keys are encrypted with a stream of SHA-1 digests that starts with a salt.
  */
 
 import { createHash } from "node:crypto";
@@ -20,7 +20,10 @@ export function isJks(bytes: Uint8Array): boolean {
   return bytes.length > 12 && new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) === MAGIC;
 }
 
-/** Throws {@link UsageError} when a password is wrong or the store is damaged. */
+/**
+ * Reads the keys and certificates of a JKS store. Throws {@link UsageError} if a password is wrong or the store is
+ * corrupt.
+ */
 export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreContent {
   const body = bytes.subarray(0, bytes.length - DIGEST_BYTES);
   // As in Java, the certificates can be read without a password. The integrity check is then skipped.
@@ -66,7 +69,10 @@ function readEntries(reader: ByteReader, keyPassword: string | null): StoreConte
   return { keys, certificates, ...(added.length > 0 && { trusted: [...added, ...own] }) };
 }
 
-/** Decrypts a stored key: a structure whose last part is salt, encrypted key and check. */
+/**
+ * Decrypts a private key of a JKS store. The last field of the stored DER structure holds the salt, the encrypted key
+ * and a checksum.
+ */
 function shown(stored: Uint8Array, password: string): Uint8Array {
   const [outer] = derValues(stored);
   const hidden = derValues(outer?.content ?? stored)[1]?.content ?? stored;
@@ -83,7 +89,7 @@ function shown(stored: Uint8Array, password: string): Uint8Array {
   throw new UsageError("the password of its private key is wrong");
 }
 
-/** Java's characters, two bytes each. */
+/** Encodes a password as JKS does: UTF-16, big-endian. */
 function passwordBytes(password: string): Uint8Array {
   const bytes = new Uint8Array(password.length * 2);
   const view = new DataView(bytes.buffer);

@@ -1,6 +1,6 @@
 /**
- * Key stores and trust stores of Kafka's users: PEM, PKCS#12 and Java's own JKS. The content determines the format,
- * as in Java, where a store of the type JKS may be a PKCS#12 file.
+ * Reads key stores and trust stores in the formats that Kafka supports: PEM, PKCS#12 and JKS. The format is detected
+ * from the content, as in Java, where a store of type JKS may be a PKCS#12 file.
  */
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
@@ -15,8 +15,8 @@ export interface StoreContent {
   readonly keys: readonly string[];
   readonly certificates: readonly string[];
   /**
-   * The certificates that Java trusts: those added as trusted, and a key's own certificate without its issuers. Omitted
-   * if no certificate is marked as trusted; all certificates are then trusted.
+   * The certificates that Java would trust in this store: the entries marked as trusted, plus each private key's own
+   * certificate (not its issuers). Omitted if no entry is marked as trusted; all certificates are then trusted.
    */
   readonly trusted?: readonly string[];
 }
@@ -24,7 +24,7 @@ export interface StoreContent {
 /** The passwords of a store. */
 export interface StorePasswords {
   readonly store: string | null;
-  /** The password of the key; the same as that of the store unless set. */
+  /** The password of the private key. If null, the store's password is used. */
   readonly key: string | null;
 }
 
@@ -51,7 +51,8 @@ export function pemContent(text: string): StoreContent {
 }
 
 /**
- * The key of a store with its certificate chain. Throws {@link UsageError} when one is missing or they do not match.
+ * Returns the private key of a store with its certificate chain. Throws {@link UsageError} if there is no key, or if no
+ * certificate matches the key.
  */
 export function keyWithChain({ keys, certificates }: StoreContent, password: string | null): KeyWithChain {
   const [text] = keys;
@@ -75,7 +76,7 @@ function privateKey(text: string, password: string | null) {
   try {
     return createPrivateKey({ key: text, ...(password === null ? {} : { passphrase: password }) });
   } catch {
-    // The message of this error differs between runtimes.
+    // Determines the cause from the key's text, because the error message differs between runtimes.
     const isEncrypted = text.includes("ENCRYPTED");
     if (!isEncrypted) throw new UsageError("its private key is damaged or of an unknown kind");
     throw new UsageError(

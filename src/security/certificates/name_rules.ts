@@ -2,7 +2,7 @@
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 
-/** The mapped name, or null when the rule does not match the subject. */
+/** A mapping rule. Returns the principal name for a certificate subject, or null if the rule does not match. */
 type Rule = (subject: string) => string | null;
 
 const SETTING = "ssl.principal.mapping.rules";
@@ -13,7 +13,7 @@ const rulePattern = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/
 export class NameRules {
   readonly #rules: readonly Rule[];
 
-  /** Throws {@link UsageError} for a text that is no list of rules. */
+  /** Parses a list of mapping rules. Throws {@link UsageError} if `text` is invalid. */
   constructor(text: string) {
     const rules: Rule[] = [];
     for (rulePattern.lastIndex = 0; rulePattern.lastIndex < text.trim().length;) {
@@ -39,7 +39,7 @@ export class NameRules {
 }
 
 function ruleOf(pattern: string, replacement: string, letters: string | undefined): Rule {
-  // Java puts this flag inside the pattern; JavaScript takes it separately.
+  // Moves Java's inline flag `(?i)` out of the pattern, because JavaScript takes flags separately.
   const [, ignoresCase, plain = ""] = /^(\(\?i\))?(.*)$/s.exec(pattern)!;
   const flags = ignoresCase === undefined ? "" : "i";
   let whole: RegExp;
@@ -59,8 +59,8 @@ function ruleOf(pattern: string, replacement: string, letters: string | undefine
 }
 
 /**
- * Java's replacement syntax: `$1` is a group, and further digits count as long as they name an existing group; `\\`
- * escapes the next character.
+ * Expands a replacement string in Java's syntax. `$1` inserts a group; for `$12`, the longest number that names an
+ * existing group is used. `\\` escapes the next character.
  */
 function filled(replacement: string, found: readonly unknown[]): string {
   const groups = found.slice(0, found.findIndex((one) => typeof one === "number")) as (string | undefined)[];

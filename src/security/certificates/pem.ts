@@ -1,8 +1,8 @@
-/** PEM: the content between the lines BEGIN and END, and its label. */
+/** Parses and writes PEM: labelled base64 content between a BEGIN line and an END line. */
 
 import { anyText } from "../../core/text/text_file.ts";
 
-/** One block; `text` includes both lines. */
+/** One PEM block. `text` includes the BEGIN and END lines. */
 export interface PemBlock {
   readonly label: string;
   readonly text: string;
@@ -22,11 +22,11 @@ export function pemBlocks(text: string): PemBlock[] {
 }
 
 export function isPem(bytes: Uint8Array): boolean {
-  // Files may begin with comments.
+  // Searches the whole text, because a PEM file may begin with comments.
   return anyText(bytes).includes("-----BEGIN ");
 }
 
-/** A block around binary content. */
+/** Encodes binary content as a PEM block. */
 export function pemOf(label: string, content: Uint8Array): string {
   return blockOf(label, btoa(Array.from(content, (byte) => String.fromCharCode(byte)).join("")));
 }

@@ -1,4 +1,4 @@
-/** PKCS#12 stores (.p12, .pfx). Since Java 9, stores that Java calls JKS also have this format. */
+/** Reads PKCS#12 stores (.p12, .pfx). Since Java 9, stores configured with the type JKS may also have this format. */
 
 import forge from "node-forge";
 import { UsageError } from "../../core/errors.ts";
@@ -6,15 +6,15 @@ import type { StoreContent } from "./key_store.ts";
 import { pemOf } from "./pem.ts";
 
 /**
- * The attribute with which Java marks certificates that were added as trusted. It is registered here, because the
- * library drops unknown attributes.
+ * The attribute with which Java marks trusted certificates. Its OID is registered here, because node-forge drops
+ * unknown attributes.
  */
 const TRUSTED = "trustedKeyUsage";
 (forge.pki.oids as Record<string, string>)["2.16.840.1.113894.746875.1.1"] = TRUSTED;
 
 /**
- * Also reads a single certificate, as Windows exports it (.cer, DER). Throws {@link UsageError} when the password is
- * wrong or `bytes` are neither a store nor a certificate.
+ * Reads a PKCS#12 store, or a single DER certificate as Windows exports it (.cer). Throws {@link UsageError} if the
+ * password is wrong or `bytes` has another format.
  */
 export function readPkcs12(bytes: Uint8Array, password: string | null): StoreContent {
   const structure = structureOf(bytes);
@@ -36,7 +36,7 @@ export function readPkcs12(bytes: Uint8Array, password: string | null): StoreCon
 }
 
 function certificateText(bag: forge.pkcs12.Bag): string {
-  // The library does not parse values that it does not know, such as elliptic curve keys.
+  // Falls back to the raw ASN.1 if node-forge could not parse the certificate, as happens with elliptic curve keys.
   const content = !bag.cert ? bag.asn1 : forge.pki.certificateToAsn1(bag.cert);
   return pemOf("CERTIFICATE", derBytes(content));
 }
@@ -49,7 +49,10 @@ function structureOf(bytes: Uint8Array): forge.asn1.Asn1 {
   }
 }
 
-/** A certificate begins with its signed content; a store begins with its version. */
+/**
+ * Distinguishes a certificate from a PKCS#12 store. A certificate begins with a sequence (its signed content), while a
+ * store begins with a version number.
+ */
 function isCertificate({ value }: forge.asn1.Asn1): boolean {
   return Array.isArray(value) && value.length === 3 && value[0]!.type === forge.asn1.Type.SEQUENCE;
 }

@@ -1,11 +1,11 @@
-/** Validates quotas: Kafka's checks of entities and limits (KIP-546, KIP-612). */
+/** Validates quota entities and limits, with the same checks as Kafka (KIP-546, KIP-612). */
 
 import type { HostAddresses } from "./host_addresses.ts";
 
-/** The parts of an entity. */
+/** The entity types that a quota can apply to. */
 export const ENTITY_TYPES: readonly string[] = ["user", "client-id", "ip"];
 
-/** The limits of users and client ids, and whether they must be integers. */
+/** The quota keys for users and client ids, and whether the value of each must be an integer. */
 const clientKeys: Readonly<Record<string, "whole" | "any">> = {
   producer_byte_rate: "whole",
   consumer_byte_rate: "whole",
@@ -18,7 +18,10 @@ const LONG_MAX = 9223372036854775807;
 
 type Entity = readonly { readonly entityType: string; readonly entityName: string | null }[];
 
-/** Why an entity cannot have quotas, or null. `hosts` has the addresses of known hosts. */
+/**
+ * Returns the error message for an invalid quota entity, or null if it is valid. `hosts` resolves the host names of IP
+ * entities.
+ */
 export function entityProblem(entity: Entity, hosts: Pick<HostAddresses, "of">): string | null {
   if (entity.length === 0) return "Invalid empty client quota entity";
   const types = entity.map(({ entityType }) => entityType);
@@ -35,14 +38,14 @@ export function entityProblem(entity: Entity, hosts: Pick<HostAddresses, "of">):
     : `${ip.entityName} is not a valid IP or resolvable host.`;
 }
 
-/** The hosts among the entities. */
+/** Returns the host names and addresses of all IP entities. */
 export function hostsIn(entities: Iterable<Entity>): string[] {
   return [...entities].flat().flatMap(({ entityType, entityName }) =>
     entityType === "ip" && entityName !== null ? [entityName] : []
   );
 }
 
-/** Why an entity cannot have this limit; null when it can. */
+/** Returns the error message if the quota `key` or its `value` is invalid for the entity, otherwise null. */
 export function limitProblem(entity: Entity, key: string, value: number): string | null {
   const isIp = entity.some(({ entityType }) => entityType === "ip");
   const kind = (isIp ? ipKeys : clientKeys)[key];

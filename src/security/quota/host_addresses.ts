@@ -1,4 +1,6 @@
-/** The addresses of hosts with quotas. As in Kafka, a name is resolved when its quota changes. */
+/**
+ * Resolves and caches the addresses of hosts that have quotas. As in Kafka, a name is resolved when its quota changes.
+ */
 
 import { type Loop, runSteps } from "../../core/work/runner.ts";
 import { mapInGroups } from "../../core/work/steps.ts";

@@ -1,21 +1,24 @@
 /**
- * Finds the quota of a client among those for users, client ids and both (KIP-13, KIP-55, KIP-257). The most specific
- * one applies, and clients that match the same entity share it.
+ * Finds the quota that applies to a client. Quotas are set for a user, a client id, or both (KIP-13, KIP-55, KIP-257).
+ * The most specific quota applies, and clients that match the same entity share it.
  */
 
-/** An entity with its limits, as in the metadata log. The name null is the default entity. */
+/** A quota entity with its limits, as in the metadata log. A null `entityName` means the default entity. */
 export interface QuotaEntity {
   readonly entity: readonly { readonly entityType: string; readonly entityName: string | null }[];
   readonly limits: ReadonlyMap<string, number>;
 }
 
-/** A limit and its key. Clients with the same `sharedBy` share the limit. */
+/** The quota limit that applies to a client. Clients with the same `sharedBy` key share the limit. */
 export interface AppliedLimit {
   readonly limit: number;
   readonly sharedBy: string;
 }
 
-/** A part of an entity: a name, null for the default, or undefined when the entity does not have it. */
+/**
+ * The user or client id of a quota entity: a name, null for the default, or undefined if the entity has no such
+ * component.
+ */
 type Part = string | null | undefined;
 
 function keyOf(user: Part, clientId: Part): string {

@@ -4,7 +4,10 @@ import { ClientLimits, type QuotaEntity } from "./limits.ts";
 import { type QuotaWindows, SampledRate } from "./sampled_rate.ts";
 import { TokenBucket } from "./token_bucket.ts";
 
-/** The maximum number of clients that are measured at the same time; limited because clients choose their ids. */
+/**
+ * The maximum number of clients whose usage is tracked at the same time. A limit is needed, because clients choose
+ * their own ids.
+ */
 const MAX_MEASURED = 10_000;
 
 /** The client that a quota applies to. */
@@ -14,7 +17,7 @@ export interface MeasuredClient {
 }
 
 abstract class Meters<M> {
-  /** The total usage, and how often a client was throttled: for metrics. */
+  /** Metrics: the total recorded usage, and the number of times that a client was throttled. */
   counted = 0;
   heldBack = 0;
   protected readonly windows: QuotaWindows;
@@ -43,7 +46,7 @@ abstract class Meters<M> {
     if (applied === null) return null;
     let meter = this.#meters.get(applied.sharedBy);
     if (meter === undefined) {
-      // Drops the oldest measurement.
+      // Evicts the oldest meter when the limit is reached.
       if (this.#meters.size >= MAX_MEASURED) this.#meters.delete(this.#meters.keys().next().value!);
       this.#meters.set(applied.sharedBy, meter = this.newMeter());
     }
@@ -53,7 +56,7 @@ abstract class Meters<M> {
   protected abstract newMeter(): M;
 }
 
-/** For usage that is measured afterwards: bytes, and the time of requests. */
+/** Meters for quotas whose usage is recorded after a request was processed: byte rates and request time. */
 export class RateMeters extends Meters<SampledRate> {
   /** Records usage; returns the throttle time in milliseconds. */
   record(client: MeasuredClient, value: number, nowMs: number): number {
@@ -66,7 +69,10 @@ export class RateMeters extends Meters<SampledRate> {
     return waitMs;
   }
 
-  /** The largest single usage whose throttle time does not exceed the total length of the windows. */
+  /**
+   * Returns the largest amount that a client can use at once without being throttled for longer than all quota windows
+   * together.
+   */
   most(client: MeasuredClient): number {
     const found = this.find(client);
     if (found === null) return Infinity;
@@ -78,9 +84,12 @@ export class RateMeters extends Meters<SampledRate> {
   }
 }
 
-/** For usage that can be refused in advance: changes by the controller. */
+/** Token-bucket meters for the controller mutation quota, which can reject a request before it is executed. */
 export class TokenMeters extends Meters<TokenBucket> {
-  /** Takes tokens unless there are too few. Returns the throttle time in milliseconds. */
+  /**
+   * Takes tokens and returns 0. If the client's bucket is already overdrawn, takes nothing and returns the throttle
+   * time in milliseconds.
+   */
   take(client: MeasuredClient, tokens: number, nowMs: number): number {
     const found = this.find(client);
     if (found === null) return 0;
@@ -94,8 +103,8 @@ export class TokenMeters extends Meters<TokenBucket> {
   }
 
   /**
-   * Takes tokens for an older client, whose request cannot be rejected. Returns the time for which it is throttled
-   * instead.
+   * Takes tokens even if the bucket is overdrawn, because the requests of older clients cannot be rejected. Returns the
+   * throttle time in milliseconds.
    */
   overdraw(client: MeasuredClient, tokens: number, nowMs: number): number {
     const found = this.find(client);

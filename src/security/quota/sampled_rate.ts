@@ -1,6 +1,12 @@
-/** A rate over the last few time windows, and the time until it is below its limit again (KIP-13). */
+/**
+ * Measures a rate over the last few time windows, and computes the throttle time that brings it back within a quota
+ * (KIP-13).
+ */
 
-/** `quota.window.num` and `quota.window.size.seconds`. */
+/**
+ * The number and length of the windows over which quotas are measured (`quota.window.num` and
+ * `quota.window.size.seconds`).
+ */
 export interface QuotaWindows {
   readonly count: number;
   readonly sizeMs: number;
@@ -9,10 +15,10 @@ export interface QuotaWindows {
 export class SampledRate {
   readonly #windows: QuotaWindows;
   readonly #leastWindows: number;
-  /** The sums of the windows, the oldest first. */
+  /** The start time and total usage of each window, oldest first. */
   #samples: { readonly startMs: number; sum: number }[] = [];
 
-  /** A new rate treats the time before its creation as idle time, up to `leastWindows` windows. */
+  /** The rate is averaged over at least `leastWindows` windows, even if less time has passed since the first sample. */
   constructor(windows: QuotaWindows, leastWindows = Math.max(1, windows.count - 1)) {
     this.#windows = windows;
     this.#leastWindows = leastWindows;

@@ -1,4 +1,7 @@
-/** A token bucket whose capacity is the tokens of all windows together. It may be overdrawn once (KIP-599). */
+/**
+ * A token bucket for the controller mutation quota (KIP-599). Its capacity is the rate times the total length of the
+ * quota windows. One request may overdraw it.
+ */
 
 import type { QuotaWindows } from "./sampled_rate.ts";
 

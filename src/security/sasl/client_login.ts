@@ -15,36 +15,36 @@ import {
 } from "./scram/scram_keys.ts";
 import { fromBase64, parseServerFirst, saslName, toBase64 } from "./scram/scram_messages.ts";
 
-/** A running login. */
+/** The client's side of one SASL exchange in progress. */
 export interface ClientExchange {
   /**
    * Takes the server's last token (null at the start) and returns the client's next token, or null when the login is
-   * complete. Throws or rejects with an `Error` when the server is not trustworthy.
+   * complete. Throws or rejects with an `Error` if the server's message or signature is invalid.
    */
   step(said: Uint8Array | null): Uint8Array | null | Promise<Uint8Array | null>;
 }
 
-/** A mechanism, and how to start a login with it. */
+/** A SASL mechanism with credentials, from which a client starts logins. */
 export interface ClientLogin {
   readonly mechanism: string;
   /** The name and password to log in with. Null or omitted if the login supplies its own credentials. */
   readonly who?: PasswordLogin | null;
-  /** `server` is the broker's address, if the client knows it. */
+  /** Starts a SASL exchange. `server` is the broker's address, if the client knows it. */
   begin(server?: Address): ClientExchange;
   /**
-   * Switches to another mechanism after the server has refused the requested one; false when there is none. Throws an
-   * `Error` when the remaining mechanism must not be used with that server.
+   * Switches to another mechanism after the server has rejected the requested one. Returns false if there is no other.
+   * Throws an `Error` if the remaining mechanism is unsafe to use with that server.
    */
   choose?(refused: RefusedMechanism, address: Address): boolean;
 }
 
-/** A refused mechanism, and those that the server offers. */
+/** A SASL mechanism that the server rejected, and the mechanisms that it offers instead. */
 export interface RefusedMechanism {
   readonly mechanism: string;
   readonly offered: readonly string[];
 }
 
-/** A name and its password. */
+/** A user name and its password. */
 export interface PasswordLogin {
   readonly user: string;
   readonly password: string;
@@ -62,8 +62,8 @@ export function plainLogin(who: PasswordLogin): ClientLogin {
 }
 
 /**
- * This limit is above the iteration count of any Kafka user. A server that requests more would only waste processor
- * time.
+ * The maximum SCRAM iteration count that the client accepts from a server. It is far above any real Kafka credential; a
+ * higher count would only waste processor time.
  */
 const MAX_CLIENT_ITERATIONS = 100 * MAX_ITERATIONS;
 const NONCE_BYTES = 18;
@@ -107,7 +107,7 @@ export function scramLogin(
   return { mechanism: name, who: login, begin };
 }
 
-/** The last salted password. All servers of a cluster use the same salt. */
+/** Caches the last salted password. One entry is enough, because all brokers of a cluster use the same salt. */
 class SaltedPasswords {
   readonly #mechanism: ScramMechanism;
   readonly #password: string;

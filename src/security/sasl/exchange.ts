@@ -1,5 +1,5 @@
 /**
- * The interface between a SASL mechanism and the login of a connection: tokens go in and out until the login succeeds
+ * The interface between a SASL mechanism and a connection. Client and server exchange tokens until the login succeeds
  * or fails (RFC 4422).
  */
 
@@ -12,12 +12,15 @@ export interface SaslLogin {
   readonly expiresAtMs: number | null;
 }
 
-/** The result of a client's token. */
+/** The result of evaluating one SASL token from the client. */
 export type SaslStep =
   /** The client must respond to `token`. */
   | { readonly type: "challenge"; readonly token: Uint8Array }
   | { readonly type: "accepted"; readonly token: Uint8Array; readonly login: SaslLogin }
-  /** `message` is sent to the client, so it must not contain secrets or reveal whether the user exists. */
+  /**
+   * The login failed. `message` is sent to the client, so it must not contain secrets or reveal whether the user
+   * exists.
+   */
   | {
     readonly type: "refused";
     readonly message: string;
@@ -31,7 +34,7 @@ export interface SaslExchange {
   step(token: Uint8Array): SaslStep | Promise<SaslStep>;
 }
 
-/** A refusal; `reason` is for the log only. */
+/** Builds the result for a failed login. `message` is sent to the client; `reason` is only logged. */
 export function refused(message: string, reason?: string): SaslStep {
   return reason === undefined ? { type: "refused", message } : { type: "refused", message, reason };
 }

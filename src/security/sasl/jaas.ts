@@ -13,14 +13,17 @@ export interface JaasEntry {
 }
 
 const FLAGS = ["required", "requisite", "sufficient", "optional"];
-/** Whitespace and comments, a quoted string, a word, or a single character. */
+/** Matches the next token after any whitespace and comments: a quoted string, a word, `=` or `;`. */
 const TOKEN =
   /(?:\s|\/\/[^\n]*|\/\*[\s\S]*?\*\/)*(?:"((?:[^"\\]|\\[\s\S])*)"|'((?:[^'\\]|\\[\s\S])*)'|([^\s=;"']+)|([=;]))/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", b: "\b", f: "\f" };
 
 type Token = { readonly text: string; readonly isSign: boolean };
 
-/** Parses the only entry of `text`. Throws {@link UsageError}, which names `config` and what was expected. */
+/**
+ * Parses a JAAS text with exactly one entry. Throws {@link UsageError} if it is invalid; `config` is the config name
+ * for the error message.
+ */
 export function parseJaas(text: string, config: string): JaasEntry {
   const fail = (wanted: string): never => {
     throw new UsageError(
@@ -53,7 +56,7 @@ function isSign(token: Token | undefined, sign: string): boolean {
   return token !== undefined && token.isSign && token.text === sign;
 }
 
-/** Null when a quote is not closed. */
+/** Splits a JAAS text into tokens. Returns null if a quote is not closed. */
 function tokensOf(text: string): Token[] | null {
   const tokens: Token[] = [];
   TOKEN.lastIndex = 0;
@@ -68,7 +71,7 @@ function tokensOf(text: string): Token[] | null {
   return /["']/.test(text.slice(end).replace(/\/\/[^\n]*|\/\*[\s\S]*?\*\//g, "")) ? null : tokens;
 }
 
-/** Escapes in quoted strings are those of Java. */
+/** Replaces the Java escape sequences in a quoted string. */
 function unescaped(quoted: string): string {
   return quoted.replace(
     /\\(?:([0-3]?[0-7]{1,2})|([\s\S]))/g,

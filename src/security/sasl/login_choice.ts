@@ -6,7 +6,7 @@ import type { JaasEntry } from "./jaas.ts";
 import { oauthLogin, type TokenSettings } from "./oauth/oauth_login.ts";
 import { scramMechanism } from "./scram/scram_keys.ts";
 
-/** The login with a name and password; null when `mechanism` needs other credentials. */
+/** Creates a PLAIN or SCRAM login from a user name and password. Returns null for any other `mechanism`. */
 export function passwordLogin(
   mechanism: string,
   login: PasswordLogin,
@@ -28,7 +28,7 @@ export function configuredLogin(
   return who === null ? null : passwordLogin(mechanism, who, platform);
 }
 
-/** The name and the password of a JAAS line; null unless it has both. */
+/** Returns the user name and password of a JAAS entry, or null if either is missing. */
 export function passwordOf(jaas: JaasEntry | null): PasswordLogin | null {
   const user = jaas?.options.get("username");
   const password = jaas?.options.get("password");

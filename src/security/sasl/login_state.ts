@@ -1,6 +1,6 @@
 /**
- * The login of one connection as a step function: requests of the client and the time go in, actions come out. It has
- * no socket, clock or promise. KIP-43 (handshake), KIP-152 (SaslAuthenticate), KIP-368 (re-authentication).
+ * The state machine for the SASL login of one connection. It takes the client's requests and the time as events, and
+ * returns actions; it does no I/O. See KIP-43 (handshake), KIP-152 (SaslAuthenticate) and KIP-368 (re-authentication).
  */
 
 import { principalText } from "../principal.ts";
@@ -16,7 +16,7 @@ export interface LoginState {
   readonly phase: LoginPhase;
   /** The client's mechanism; null before the handshake. */
   readonly mechanism: string | null;
-  /** Whether tokens come without a request header, as after version 0 of the handshake. */
+  /** Whether the client sends raw SASL tokens without a request header, as it does after SaslHandshake v0. */
   readonly isBare: boolean;
   /** The last successful login; null before the first. The next login must have the same principal. */
   readonly login: SaslLogin | null;
@@ -24,7 +24,10 @@ export interface LoginState {
   readonly endsMs: number | null;
   /** When the client last started to re-authenticate. */
   readonly againMs: number | null;
-  /** Why the running exchange must fail, whatever the client sends; null when it can succeed. */
+  /**
+   * An error that makes the current SASL exchange fail, whatever the client sends next; null if the exchange can
+   * succeed.
+   */
   readonly flaw: string | null;
 }
 
@@ -41,7 +44,7 @@ export const FIRST_LOGIN: LoginState = {
 /** The login rules of a listener. */
 export interface LoginRules {
   readonly mechanisms: readonly string[];
-  /** How long a login is valid, in milliseconds; 0 for ever (`connections.max.reauth.ms`). */
+  /** Returns the maximum session lifetime in milliseconds, or 0 for no limit (`connections.max.reauth.ms`). */
   maxSessionMs(mechanism: string): number;
 }
 
@@ -64,20 +67,20 @@ export type LoginEvent =
 export type LoginEffect =
   /** Serve the request. */
   | { readonly type: "serve" }
-  /** Respond with the mechanisms and start an exchange with the chosen one. */
+  /** Respond with the enabled mechanisms, and start a SASL exchange with `mechanism`. */
   | { readonly type: "begin"; readonly mechanism: string }
-  /** Pass the token to the exchange. */
+  /** Pass the client's token to the SASL mechanism. */
   | { readonly type: "evaluate" }
   /**
    * Respond with a token. `sessionMs` is the lifetime of the session; 0 means that it never expires or that the client
    * is not authenticated yet.
    */
   | { readonly type: "answer"; readonly token: Uint8Array; readonly sessionMs: number }
-  /** Respond that this request is not allowed in this phase, and continue. */
+  /** Respond that the request is not allowed in this phase, but keep the connection open. */
   | { readonly type: "decline" }
   /** The chosen mechanism is not enabled: respond with the enabled mechanisms and close the connection. */
   | { readonly type: "mechanisms"; readonly reason: string }
-  /** Respond with `message` and close; `reason` is for the log. */
+  /** Respond with the error `message` and close the connection. `reason` is only logged. */
   | { readonly type: "refuse"; readonly message: string; readonly reason: string }
   /** Close without a response. */
   | { readonly type: "close"; readonly reason: string };
@@ -87,10 +90,10 @@ export interface LoginOutcome {
   readonly effect: LoginEffect;
 }
 
-/** Kafka refuses to re-authenticate more often than this. */
+/** The minimum time between two re-authentications of a connection, as in Kafka. */
 const MIN_REAUTHENTICATION_INTERVAL_MS = 1_000;
 
-/** Handles an event. */
+/** Applies an event to the login state. Returns the new state and the action that the connection must take. */
 export function stepLogin(state: LoginState, event: LoginEvent, rules: LoginRules): LoginOutcome {
   if (state.phase === "closed") return close(state, "its login already failed");
   switch (event.type) {
@@ -129,12 +132,12 @@ function onHandshake(
     return close(state, "unexpected SaslHandshake request during authentication");
   }
   if (state.phase === "open") {
-    // A session that never expires needs no re-authentication.
+    // Declines a re-authentication if it comes too soon after the previous one, or if the session never expires.
     const isTooSoon = state.againMs !== null && nowMs - state.againMs < MIN_REAUTHENTICATION_INTERVAL_MS;
     if (state.endsMs === null || isTooSoon) return { state, effect: { type: "decline" } };
   }
   if (!rules.mechanisms.includes(mechanism)) {
-    // The name comes from an unauthenticated client, so only its beginning is logged.
+    // Logs only the start of the mechanism name, because it comes from an unauthenticated client.
     const reason = `mechanism ${JSON.stringify(mechanism.slice(0, 40))} is not enabled`;
     return { state: { ...state, phase: "closed" }, effect: { type: "mechanisms", reason } };
   }

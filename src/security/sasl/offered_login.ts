@@ -6,7 +6,7 @@ import type { Platform } from "../../platform/platform.ts";
 import type { ClientExchange, ClientLogin, PasswordLogin, RefusedMechanism } from "./client_login.ts";
 import { passwordLogin } from "./login_choice.ts";
 
-/** In order of preference. */
+/** The password-based SASL mechanisms, in order of preference. */
 const MECHANISMS = ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"] as const;
 
 export class OfferedLogin implements ClientLogin {
@@ -15,7 +15,7 @@ export class OfferedLogin implements ClientLogin {
   readonly #isEncrypted: boolean;
   #login: ClientLogin;
 
-  /** `isEncrypted`: whether connections use TLS, so that the password itself may be sent. */
+  /** `isEncrypted` says whether connections use TLS, which makes it safe to send the password with PLAIN. */
   constructor(
     who: PasswordLogin,
     { platform, isEncrypted }: { readonly platform: Pick<Platform, "random">; readonly isEncrypted: boolean },
@@ -35,7 +35,7 @@ export class OfferedLogin implements ClientLogin {
   }
 
   choose({ mechanism, offered }: RefusedMechanism, address: Address): boolean {
-    // Another connection may have switched meanwhile.
+    // Another connection that shares this login may already have switched to a different mechanism.
     if (mechanism !== this.mechanism) return offered.includes(this.mechanism);
     const next = MECHANISMS.slice(MECHANISMS.findIndex((one) => one === mechanism) + 1)
       .find((one) => offered.includes(one));

@@ -4,17 +4,22 @@ import { refused, type SaslExchange, type SaslStep } from "./exchange.ts";
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { JaasEntry } from "./jaas.ts";
 
-/** The users that a JAAS line of Kafka's PlainLoginModule lists: `user_alice="..."` is alice's password. */
+/**
+ * The prefix of the JAAS options that define users for Kafka's PlainLoginModule. For example, `user_alice="..."` sets
+ * alice's password.
+ */
 const USER_PREFIX = "user_";
 
 /** Checks the password of a user. */
 export type CheckPassword = (user: string, password: string) => boolean | Promise<boolean>;
 
 const EMPTY = new Uint8Array(0);
-/** Uses a separate decoder, because the decoder for names caches strings, and a password must not be cached. */
+/** A separate UTF-8 decoder for credentials. The shared decoder caches strings, and a password must not be cached. */
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Kafka's rule: the authorization id is empty or the user's own name. */
+/**
+ * Creates the server side of a PLAIN login. As in Kafka, the authorization id must be empty or equal to the user name.
+ */
 export function plainExchange(check: CheckPassword): SaslExchange {
   return {
     step(token) {
@@ -57,7 +62,7 @@ export function isSamePassword(one: string, other: string): boolean {
   return timingSafeEqual(digest(one), digest(other));
 }
 
-/** Hashes of equal length, as the comparison needs. */
+/** Hashes a string, because `timingSafeEqual` requires inputs of equal length. */
 function digest(text: string): Uint8Array {
   return createHash("sha256").update(text).digest();
 }

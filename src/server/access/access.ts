@@ -1,6 +1,6 @@
 /**
- * Checks permissions: `access.allows(context, TopicRight.READ, name)`. Without an authorizer everybody may do
- * everything, and a check costs one comparison. Refusals are logged, one line each, up to a rate limit.
+ * Checks permissions, as in `access.allows(context, TopicRight.READ, name)`. Without an authorizer, everybody may do
+ * everything, and a check costs one comparison. Each denial is logged, up to a rate limit.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -30,7 +30,10 @@ const CLUSTER_REFUSAL: RequestError = {
   errorMessage: "Cluster authorization failed.",
 };
 
-/** The rules of the configured authorizer; null when there is none, so that everybody may do everything. */
+/**
+ * Reads the authorizer's settings from the config. Returns null if no authorizer is configured, which allows
+ * everything.
+ */
 function rulesOf(config: BrokerConfig): AuthorizerRules | null {
   if (config.get("authorizer.class.name") === "") return null;
   const superUsers = config.get("super.users").split(";").map((one) => one.trim()).filter((one) =>
@@ -64,8 +67,8 @@ export class Access {
   }
 
   /**
-   * Returns the objects on which authorization decisions for a client depend. Callers may cache a decision until one of
-   * these objects changes.
+   * Returns the inputs of this client's authorization decisions: the ACLs, its principal and its host. Callers may
+   * cache a decision until one of these changes.
    */
   basisOf({ connection }: Asker): readonly unknown[] {
     return this.#authorizer === null
@@ -73,20 +76,23 @@ export class Access {
       : [this.#authorizer.acls, connection.principal, connection.remote.host];
   }
 
-  /** Whether a client has a right on a resource, by default on the cluster; a refusal is logged. */
+  /** Whether the client has the permission `right` on the resource `name` (by default, the cluster). Logs a denial. */
   allows(asker: Asker, right: Right, name = CLUSTER_NAME): boolean {
     if (this.#authorizer === null || this.has(asker, right, name)) return true;
     this.#report(asker.connection, right, name);
     return false;
   }
 
-  /** Like {@link allows}, but logs nothing. Use it to filter names, and when another permission is also sufficient. */
+  /**
+   * Like {@link allows}, but does not log a denial. Use it to filter lists of names, or when another permission would
+   * also be sufficient.
+   */
   has({ connection }: Asker, right: Right, name = CLUSTER_NAME): boolean {
     return this.#authorizer === null || connection.principal === NODE ||
       this.#authorizer.allows(connection, right, name);
   }
 
-  /** Whether a client has a right on any resource. */
+  /** Whether the client has the permission `right` on at least one resource. */
   hasAny({ connection }: Asker, right: Right): boolean {
     return this.#authorizer === null || connection.principal === NODE ||
       this.#authorizer.allowsAny(connection, right);
@@ -101,7 +107,9 @@ export class Access {
     return bits;
   }
 
-  /** For {@link handler}: refuses clients that have neither this right on the cluster nor one of `others`. */
+  /**
+   * Returns a guard for {@link handler} that rejects a client unless it has `right` or one of `others` on the cluster.
+   */
   onCluster(right: Right, ...others: readonly Right[]): Guard {
     return (context) => {
       const mayAsk = others.some((other) => this.has(context, other)) || this.allows(context, right);
@@ -120,7 +128,8 @@ export class Access {
 }
 
 /**
- * The operations that the client may do on the cluster. A client without permission to describe the cluster gets none.
+ * Returns the client's authorized operations on the cluster as a bit field. Returns 0 if the client may not describe
+ * the cluster.
  */
 export function clusterOperations(access: Access, asker: Asker): number {
   return access.allows(asker, ClusterRight.DESCRIBE) ? access.operations(asker, ResourceType.CLUSTER) : 0;

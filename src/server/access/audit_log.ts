@@ -1,6 +1,6 @@
 /**
- * The audit log: a line for each request that changed something. It contains names but no values, because values may be
- * secrets. Without logins and ACLs nothing is logged.
+ * The audit log: one line for each request that changed something. It contains names but no values, because values may
+ * be secrets. Anonymous clients are logged only if an authorizer is configured.
  */
 
 import { BoundedLog } from "../../core/bounded_log.ts";
@@ -32,7 +32,7 @@ function done<T extends Item>(items: readonly T[], nameOf: (item: T, index: numb
   );
 }
 
-/** Formats the changed offsets of partitions, by topic. */
+/** Lists the partitions that succeeded in a response, each as `topic-partition`. */
 const partitions: Changed = (_, { topics }) =>
   topics.flatMap(({ name, partitions }: { readonly name: string; readonly partitions: readonly Item[] }) =>
     done(partitions, (one) => `${name}-${(one as Item & { partitionIndex: number }).partitionIndex}`)
@@ -133,7 +133,7 @@ export class AuditLog {
     };
   }
 
-  /** Logs a change that did not come over Kafka's protocol. */
+  /** Logs a change that was not made through the Kafka protocol. */
   note(asker: Asker, request: string, names: readonly string[]): void {
     if (this.#isOfInterest(asker)) this.#write(request, asker, names);
   }

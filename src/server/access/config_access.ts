@@ -9,7 +9,7 @@ type Operation = "DESCRIBE_CONFIGS" | "ALTER_CONFIGS";
 /** The authorization error. */
 interface ConfigsError {
   readonly errorCode: number;
-  /** Kafka's exact message, which scripts match. */
+  /** The error message, exactly as Kafka words it, because scripts match on it. */
   readonly errorMessage: string;
 }
 
@@ -30,7 +30,10 @@ const onCluster: Need = {
   isNamed: false,
 };
 
-/** By the protocol's type of the resource: topic, broker, broker logger, client metrics, group. */
+/**
+ * The permissions needed for each config resource type: topic (2), broker (4), broker logger (8), client metrics (16)
+ * and group (32).
+ */
 const needs: Readonly<Record<number, Need>> = {
   2: { rights: TopicRight, error: failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic"), isNamed: true },
   4: onCluster,

@@ -1,6 +1,7 @@
 /**
- * The client behind a request that a broker forwards to the controller (KIP-590). The request contains the client's
- * principal and address, so that the controller checks the client's permissions, not the broker's.
+ * The identity of the original client of a request that a broker forwards to the controller (KIP-590). The envelope
+ * contains the client's principal and address, so that the controller checks the client's permissions, not the
+ * broker's.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
@@ -18,7 +19,7 @@ import type { ConnectionInfo } from "../handlers.ts";
 const PRINCIPAL_VERSION = 0;
 const NO_ADDRESS = new Uint8Array(4);
 
-/** The fields of an envelope that describe a client. */
+/** Returns the fields of an Envelope request that identify the original client: its principal and its address. */
 export function describeClient(
   { principal, remote }: Pick<ConnectionInfo, "principal" | "remote">,
 ): Pick<EnvelopeRequest, "requestPrincipal" | "clientHostAddress"> {
@@ -41,7 +42,9 @@ export class ForwardedConnection implements ConnectionInfo {
   readonly gate = null;
   readonly #carrier: ConnectionInfo;
 
-  /** Throws `DecodeError` when the envelope does not name the client. */
+  /**
+   * Reads the original client's identity from an envelope. Throws `DecodeError` if its principal or address is invalid.
+   */
   constructor(carrier: ConnectionInfo, { requestPrincipal, clientHostAddress }: EnvelopeRequest) {
     this.#carrier = carrier;
     this.principal = readPrincipal(requestPrincipal);
@@ -73,7 +76,7 @@ export class ForwardedConnection implements ConnectionInfo {
   survives(error: unknown, api: Api): boolean {
     return this.#carrier.survives(error, api);
   }
-  /** The broker that forwarded the request throttles the client. */
+  /** Does nothing, because the broker that forwarded the request throttles the client. */
   mute(): void {}
   onClose(task: () => void): () => void {
     return this.#carrier.onClose(task);

@@ -1,4 +1,6 @@
-/** The TLS handshake of a new connection, with a time limit, and the principal of the client's certificate. */
+/**
+ * Waits for the TLS handshake of a new connection, with a timeout, and maps the client's certificate to a principal.
+ */
 
 import { formatAddress } from "../../platform/network/address.ts";
 import { type Connection, NetworkError } from "../../platform/network/network.ts";
@@ -6,7 +8,9 @@ import type { Timers } from "../../platform/platform.ts";
 import type { TlsSession } from "../../platform/network/tls.ts";
 import type { Principal } from "../../security/principal.ts";
 
-/** How long a handshake may take, in milliseconds: enough for many round trips in a slow network to a busy client. */
+/**
+ * The timeout of a TLS handshake, in milliseconds. It allows for many round trips to a busy client on a slow network.
+ */
 const TIMEOUT_MS = 60_000;
 
 /**
@@ -16,8 +20,9 @@ const TIMEOUT_MS = 60_000;
 export type NameCertificate = (certificate: Uint8Array | null) => Principal | null;
 
 /**
- * Waits for the handshake. `name` is null if a SASL login follows. Rejects with `NetworkError`, whose code is "tls"
- * when the client caused the failure.
+ * Waits for the TLS handshake and returns the principal of the client's certificate. Returns null if `options.name` is
+ * null, which means that a SASL login follows. Rejects with `NetworkError`, whose code is "tls" if the client caused
+ * the failure.
  */
 export async function shakeHands(
   stream: Connection,

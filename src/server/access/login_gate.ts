@@ -1,6 +1,6 @@
 /**
- * Allows only SASL requests on a connection until its client has logged in. `stepLogin` decides; this class connects it
- * to the socket, the clock and the mechanisms.
+ * Allows only SASL requests on a connection until its client has logged in. The state machine `stepLogin` makes the
+ * decisions; this class connects it to the socket, the clock and the SASL mechanisms.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
@@ -32,7 +32,7 @@ import { UNASKED } from "./login_handlers.ts";
 import { type HandlerTable, NO_RESPONSE, type RequestContext } from "../handlers.ts";
 import type { ServerStats } from "../stats.ts";
 
-/** How a listener logs its clients in. */
+/** The SASL settings of a listener. */
 export interface ListenerLogin extends LoginRules {
   /** The largest request before the login is complete, in bytes (`sasl.server.max.receive.size`). */
   readonly maxTokenBytes: number;
@@ -44,7 +44,7 @@ export interface ListenerLogin extends LoginRules {
   begin(mechanism: string): SaslExchange;
 }
 
-/** The parts of the server that the gate needs. */
+/** The server components that a `LoginGate` depends on. */
 export interface GateTools {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -138,7 +138,10 @@ export class LoginGate {
     return UNASKED;
   }
 
-  /** Handles a raw token (after SaslHandshake v0). The response is a raw token, or nothing. */
+  /**
+   * Handles a raw SASL token (after SaslHandshake v0). Responds with a raw token, or closes the connection if the login
+   * fails.
+   */
   #takeBare(apis: HandlerTable, frame: ByteReader): Dispatched {
     const handler = apis.get(saslAuthenticate.key)!;
     const token = new Uint8Array(frame.readView(frame.remaining));
@@ -180,7 +183,7 @@ export class LoginGate {
     return effect;
   }
 
-  /** Delays the response, and then closes the connection. */
+  /** Rejects a login: logs it, returns `answer` after a delay, and closes the connection once the response is sent. */
   async #leave<Answer>(answer: Answer, reason: string): Promise<Answer> {
     this.#tools.stats.loginsRefused++;
     this.#report(reason);

@@ -10,18 +10,18 @@ import { ByteWriter } from "../../core/bytes/bytes.ts";
 const KEPT_BYTES = 4 * 1024 * 1024;
 /** How many receive buffers are kept. */
 const KEPT_COUNT = 8;
-/** The most memory of all pooled writers, in bytes. */
+/** The maximum total capacity of all pooled response writers, in bytes. */
 const KEPT_WRITER_BYTES = KEPT_COUNT * KEPT_BYTES;
 
-/** Lends receive buffers and response writers to the connections of one server. */
+/** A pool of receive buffers and response writers, shared by the connections of one server. */
 export class BufferPool {
   static readonly keptBytes = KEPT_BYTES;
   readonly #buffers: Uint8Array<ArrayBuffer>[] = [];
   readonly #writers: ByteWriter[] = [];
   #writerBytes = 0;
   /**
-   * The lowest counts of free buffers and writers since the last {@link trim}. That many were never used in this
-   * period.
+   * The lowest numbers of free buffers and writers since the last {@link trim}. That many stayed unused for the whole
+   * period, so the next trim frees them.
    */
   #unneededBuffers = 0;
   #unneededWriters = 0;

@@ -1,8 +1,7 @@
 /**
- * One client connection, in the order in which a request passes through it: {@link RequestReader} reads the frames,
- * this class decides when each request may start and calls its handler, and {@link ResponseQueue} writes the responses
- * in the order of the requests. At most `maxInFlight` requests are in progress. Beyond that nothing is read, so a slow
- * client delays only itself.
+ * One client connection. {@link RequestReader} reads the frames. This class decides when each request may start, and
+ * calls its handler. {@link ResponseQueue} writes the responses in request order. Reading pauses while `maxInFlight`
+ * requests are in progress, so a slow client delays only itself.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
@@ -28,7 +27,7 @@ import { type PendingResponse, ResponseQueue, type ResponseTools } from "./respo
 
 /** How many requests may be in progress while the client has unread responses. */
 const MAX_IN_FLIGHT_UNREAD = 4;
-/** How long a connection that should close waits for a login in progress, in milliseconds. */
+/** How long closing a connection is delayed for a login that is still in progress, in milliseconds. */
 const LOGIN_GRACE_MS = 500;
 
 /** The reason why the next request of a connection has to wait. */
@@ -39,28 +38,28 @@ type Obstacle =
   | "quota"
   /** The handler of the previous request is still reading the receive buffer. */
   | "reading"
-  /** The request must wait to see the effects of earlier requests. */
+  /** Earlier requests must finish first, so that this request sees their effects. */
   | "order"
   /** Other clients are ahead in the login queue. */
   | "login"
-  /** The time budget of this event loop turn is used up. */
+  /** The time budget of this event loop iteration is used up. */
   | "turn";
 
 /** The services that all connections of a listener share. */
 export interface ConnectionShared extends ReaderTools, ResponseTools, FailureTools {
   readonly apis: HandlerTable;
-  /** The authentication of the listener; null if it requires none. */
+  /** The SASL settings of the listener; null if it requires no SASL login. */
   readonly login: ListenerLogin | null;
-  /** Maps client certificates to principals; null if certificates do not authenticate. */
+  /** Maps client certificates to principals; null if the listener does not authenticate clients by certificate. */
   readonly name?: NameCertificate | null;
-  /** Limits how many clients log in or leave in one turn of the event loop. If omitted, there is no limit. */
+  /** Limits how many clients log in or disconnect in one iteration of the event loop. If omitted, there is no limit. */
   readonly newcomers?: TurnGate;
-  /** Limits how many connections one turn of the event loop serves. If omitted, there is no limit. */
+  /** Limits how many connections are served in one iteration of the event loop. If omitted, there is no limit. */
   readonly fairTurns?: FairTurns | null;
   readonly maxRequestBytes: number;
   /** How many requests of one connection may be in progress. */
   readonly maxInFlight: number;
-  /** Whether a connection carries the requests of many clients, which do not wait for each other. */
+  /** Whether each connection carries the requests of many clients. Such requests do not wait for each other. */
   readonly isShared: boolean;
   /** The principal of clients without a login; ANONYMOUS unless set. */
   readonly principal?: Principal;
@@ -69,7 +68,7 @@ export interface ConnectionShared extends ReaderTools, ResponseTools, FailureToo
 export interface ConnectionIdentity {
   readonly id: number;
   readonly listener: string;
-  /** Decides from the first request whether the connection is admitted. By default every connection is. */
+  /** Decides from the first request whether to accept the connection. By default, all connections are accepted. */
   readonly mayStay?: (firstFrame: ByteReader) => boolean;
 }
 
@@ -91,12 +90,15 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly #received: ReceiveBuffer;
   readonly #reader: RequestReader;
   readonly #responses: ResponseQueue;
-  /** The number of requests in progress that block other requests. They all belong to one API, {@link #awaitedKey}. */
+  /**
+   * The number of requests in progress that later requests must wait for. They all have the API key
+   * {@link #awaitedKey}.
+   */
   #awaited = 0;
   #awaitedKey = -1;
   /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
-  /** The permission granted to the next request after it had to wait. */
+  /** Set when the next request has waited in the login queue or the fairness queue and may now start. */
   #granted: "login" | "turn" | null = null;
   /** Whether the client has yet to log in. */
   #isLoggingIn: boolean;
@@ -105,8 +107,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether to close as soon as the client has logged in. */
   #closesAfterLogin = false;
   /**
-   * How many readers still use the bytes of the current request, and whether to drop the request when the last reader
-   * is done.
+   * The number of handlers that still read the current request's bytes, and whether its frame must be dropped when they
+   * finish.
    */
   #requestReaders = 0;
   #isDropLate = false;
@@ -138,7 +140,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#isLoggingIn = login !== null && shared.newcomers !== undefined;
   }
 
-  /** Serves the client until it leaves, misbehaves, or the connection is closed. Never rejects. */
+  /** Serves the client until it disconnects, an error occurs, or the connection is closed. Never rejects. */
   async run(): Promise<void> {
     try {
       const { secured } = this.#stream;
@@ -158,8 +160,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Starts the requests that have arrived. Returns false if the next one has to wait; {@link room} then resolves when
-   * it may start. Writes finished responses, unless more frames follow immediately.
+   * Starts the requests that have arrived. Returns false if the next request must wait; {@link room} then resolves when
+   * it may start. Flushes finished responses, unless `isLast` is false because more frames follow immediately.
    */
   handleFrames(isLast = true): boolean {
     if (this.#isDropLate && !this.closed) {
@@ -167,7 +169,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       this.#isDropLate = false;
       this.#reader.dropFrame();
     }
-    // One turn covers all requests that the client has sent so far.
+    // The fairness check runs once per call and covers all requests that the client has sent so far.
     let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
     while (!this.closed && !this.isDraining) {
       if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
@@ -194,7 +196,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return this.isWriting ? Math.min(maxInFlight, MAX_IN_FLIGHT_UNREAD) : maxInFlight;
   }
 
-  /** Whether a request may start although earlier ones are not done. */
+  /** Whether the request in `frame` may run concurrently with the unfinished earlier requests. */
   #mayOverlap(frame: ByteReader): boolean {
     const { position } = frame;
     const apiKey = frame.readInt16();
@@ -202,7 +204,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return apiKey === this.#awaitedKey && this.#shared.apis.get(apiKey)?.overlap === "same";
   }
 
-  /** Whether a request may start for a client that is logging in. */
+  /** Whether a client that is logging in may start a request now. If not, the connection waits in the login queue. */
   #mayLogIn(): boolean {
     if (this.#granted !== null) return true;
     const turn = this.#shared.newcomers!.pass();
@@ -210,7 +212,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return turn === null;
   }
 
-  /** Whether this turn of the event loop has time for the client. */
+  /**
+   * Whether this iteration of the event loop has time to serve the client. If not, the connection is queued for a later
+   * iteration.
+   */
   #takeTurn(): boolean {
     if (this.#granted === "turn") return true;
     const isFirst = this.#isKnown && this.idle && this.#received.frameLength <= FREE_REQUEST_BYTES;
@@ -277,9 +282,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Logs that a handler failed, and returns false if the connection must close. As in Kafka, a client that sent an
-   * invalid request or failed to log in is disconnected. While the server is stopping, any error closes the connection.
-   * The client then tries another broker, whereas it would treat an error code as final.
+   * Handles an error from a request handler. Returns true, after logging it, if the connection stays open. Returns
+   * false for an invalid request or a failed login, as in Kafka. Also returns false while the server is stopping: a
+   * disconnected client tries another broker, whereas it would treat an error code as final.
    */
   survives(error: unknown, api: Api): boolean {
     if (error instanceof DecodeError || this.isDraining || this.gate?.isUnderWay === true) return false;
@@ -287,7 +292,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return true;
   }
 
-  /** Returns false, for {@link handleFrames}. */
+  /** Records why the next request must wait. Always returns false, which {@link handleFrames} passes on. */
   #waitFor(obstacle: Obstacle): false {
     this.#obstacle = obstacle;
     return false;
@@ -305,7 +310,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Removes an obstacle. If the reader is waiting for this obstacle, it is woken and then checks for other obstacles.
+   * Signals that the wait reason `obstacle` no longer applies. If the reader was waiting for that reason, it wakes up
+   * and checks the other reasons again.
    */
   #end(obstacle: Obstacle): void {
     if (this.#obstacle !== obstacle) return;
@@ -350,7 +356,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     if (this.#closesAfterLogin) this.drain();
   }
 
-  /** Bare SASL tokens come next, which may be shorter than any request. */
+  /**
+   * Removes the minimum frame length, because the next frames are raw SASL tokens, which may be shorter than any
+   * request.
+   */
   expectTokens(): void {
     this.#received.setFrameBytes(this.#shared.login!.maxTokenBytes, 0);
   }
@@ -370,7 +379,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     if (this.idle) this.close();
   }
 
-  /** The last request in progress was answered. */
+  /** Called when the last request in progress has been answered. */
   onIdle(): void {
     if (this.isDraining) this.close();
   }

@@ -10,7 +10,7 @@ import type { Clock } from "../../platform/platform.ts";
 import type { Api } from "../../protocol/schema.ts";
 import type { ServerStats } from "../stats.ts";
 
-/** The parts of the server that these functions need. */
+/** The server components needed to log and count failures. */
 export interface FailureTools {
   readonly clock: Clock;
   readonly logger: Logger;

@@ -3,7 +3,7 @@
  * object, so that they read the clock less often.
  */
 export interface ConnectionTimes {
-  /** The time as last read in this turn of the event loop. */
+  /** A cached clock reading from the current iteration of the event loop. */
   nowMs: number;
   /** When the bytes that are being handled came in. */
   receivedMs: number;

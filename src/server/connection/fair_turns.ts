@@ -1,22 +1,25 @@
 /**
- * Shares the event loop between connections. A turn of the loop serves the connections that have sent requests. When
- * the turn takes too long, the remaining connections queue for the next turns. This way, hundreds of requests for
- * megabytes do not delay one small request. Small requests of clients that have read their responses go first. Large
- * requests, new clients and slow readers go after them, but each turn serves at least one of these, so that they cannot
- * starve.
+ * Shares the event loop fairly between connections. A "turn" is one iteration of the loop. If a turn takes too long,
+ * the remaining connections are queued for later turns, so that hundreds of large requests do not delay one small
+ * request. Small requests from clients that have read their responses have priority over large requests, new clients
+ * and slow readers. Each turn also serves at least one low-priority connection, to prevent starvation.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
 import type { Clock, Timers } from "../../platform/platform.ts";
 
-/** After this long, in milliseconds, a turn serves no more connections. */
+/** The time budget for serving connections in one iteration of the event loop, in milliseconds. */
 const MAX_TURN_MS = 12;
-/** The shortest time between two checks whether the turn has ended, in milliseconds, because checks cost time. */
+/**
+ * The minimum time between two checks for the end of an event loop iteration, in milliseconds. The checks are limited
+ * because they cost time.
+ */
 const CHECK_INTERVAL_MS = 3;
-/** The minimum number of connections served per turn, however long that takes. */
+/** The minimum number of connections served per iteration of the event loop, even if that exceeds the time budget. */
 const MIN_CONNECTIONS_PER_TURN = 8;
 /**
- * After a long turn, the next turns serve fewer connections: the number served in the long turn, divided by this value.
+ * After a slow iteration of the event loop, each following iteration wakes fewer connections: the number served in the
+ * slow iteration, divided by this value.
  */
 const TURN_FRACTION = 4;
 
@@ -25,10 +28,10 @@ export class FairTurns {
   readonly #waiting = new Deque<() => void>();
   /** The high-priority queue: small requests from clients that have read all their responses. */
   readonly #first = new Deque<() => void>();
-  /** When the turn began, and how many connections it has served. */
+  /** The start time of the current event loop iteration, and the number of connections served in it. */
   #startMs = -Infinity;
   #served = 0;
-  /** Whether {@link #countTurns} runs. */
+  /** Whether {@link #countTurns} is currently running. */
   #isCounting = false;
 
   constructor(parts: { readonly clock: Clock; readonly timers: Pick<Timers, "yield"> }) {
@@ -36,8 +39,8 @@ export class FairTurns {
   }
 
   /**
-   * Whether a connection may be served at `nowMs`; if not, `wake` is called later. `isFirst` gives priority to a small
-   * request from a client that has received responses and has read them all.
+   * Whether a connection may be served at `nowMs`. If not, it is queued and `wake` is called later. `isFirst` selects
+   * the high-priority queue, for a small request from a known client that has read all its responses.
    */
   mayServe(nowMs: number, isFirst: boolean, wake: () => void): boolean {
     if (!this.#isCounting) {
@@ -53,7 +56,7 @@ export class FairTurns {
     return false;
   }
 
-  /** Runs until no request waits. */
+  /** Wakes a share of the queued connections in each iteration of the event loop, until both queues are empty. */
   async #countTurns(): Promise<void> {
     this.#isCounting = true;
     let share = 0;

@@ -16,7 +16,7 @@ export function holdingFor(stream: Connection): ByteWriter["holding"] {
   return stream.copiesFiles === true ? "memory, else files" : "memory and files";
 }
 
-/** Writes the buffer with the referenced data at their positions. */
+/** Sends a response: the writer's buffer, with the referenced memory and file ranges inserted at their positions. */
 export async function writeParts(stream: Connection, { written, held }: ByteWriter): Promise<void> {
   let done = 0;
   for (const [index, { at, bytes }] of held.entries()) {
@@ -39,7 +39,7 @@ export async function writeParts(stream: Connection, { written, held }: ByteWrit
   if (done < written.length) await stream.write(written.subarray(done));
 }
 
-/** Releases the referenced data, sent or not. */
+/** Releases the memory and file ranges that `writer` references, whether or not they were sent. */
 export function releaseHeld(writer: ByteWriter): void {
   for (const { bytes } of writer.held) bytes.release();
   writer.held = [];

@@ -10,27 +10,30 @@ import { debugging } from "../../core/debugging.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { BufferPool } from "./buffer_pool.ts";
 
-/** The size for a new connection, in bytes. */
+/** The initial size of a connection's receive buffer, in bytes. */
 const INITIAL_BYTES = 4096;
-/** The largest size that a connection keeps between frames, in bytes. */
+/** The size to which a larger receive buffer shrinks when traffic is light, in bytes. */
 const NORMAL_BYTES = 64 * 1024;
 /** The buffer size, in bytes, while a client sends faster than the buffer is emptied. It allows fewer, larger reads. */
 const BUSY_BYTES = 512 * 1024;
 /**
- * For a frame up to this size, the whole buffer is allocated at once. For a larger frame, it is allocated once half
- * this many bytes have arrived.
+ * The largest allocation, in bytes, that a frame's length field alone can cause. The full buffer for a larger frame is
+ * allocated only after half this many bytes have arrived.
  */
 const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
 /** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
 export const COPIED_BYTES = 2048;
-/** The byte that overwrites handled requests in tests. It is negative as a length, and invalid as UTF-8. */
+/**
+ * The fill byte with which tests overwrite handled requests, to detect later use. It reads as a negative length and as
+ * invalid UTF-8.
+ */
 const OVERWRITTEN = 0xdb;
 const EMPTY = new Uint8Array(0);
-/** API key, version and correlation id: nothing shorter can be a request. */
+/** The minimum size of a request: its API key, API version and correlation id. */
 const MIN_FRAME_BYTES = 8;
 
 export class ReceiveBuffer {
-  /** The bytes that frames are views of. */
+  /** The memory that holds the received frames: the reusable buffer, or a chunk from the network. */
   bytes: Uint8Array<ArrayBuffer> = EMPTY;
   /**
    * Holds the reusable buffer while {@link bytes} points to a chunk. Null while {@link bytes} is itself the reusable
@@ -53,7 +56,7 @@ export class ReceiveBuffer {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** Where the next read may put bytes; never empty. */
+  /** Returns the free space into which the next read may put bytes. It is never empty. */
   space(): Uint8Array<ArrayBuffer> {
     this.leaveChunk();
     this.#makeRoom();
@@ -61,9 +64,9 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Takes bytes from a chunk, starting at `from`, and returns their count. It takes all bytes, or only those that
-   * complete a partial frame. Call it again for the rest after {@link nextFrame} has returned false. This buffer takes
-   * ownership of the chunk.
+   * Takes ownership of a chunk from the network, and consumes its bytes starting at `from`. Returns the number of bytes
+   * consumed: all of them, or only those that complete a partial frame. Call it again for the rest after
+   * {@link nextFrame} has returned false.
    */
   accept(chunk: Uint8Array<ArrayBuffer>, from = 0): number {
     const held = this.#to - this.#from;
@@ -86,9 +89,10 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Copies the partial frame at the end of a chunk into the reusable buffer, so that the large chunk can be freed.
-   * `isHeldBack` means that the rest of the frame will not be read yet, so no space is reserved for it. If most of the
-   * chunk is unread, the chunk itself becomes the reusable buffer and the result is true.
+   * Switches from a network chunk back to the reusable buffer, and copies the unhandled bytes there, so that the large
+   * chunk can be freed. `isHeldBack` means that reading is paused, so no space is reserved for the rest of the frame.
+   * If reading is paused and most of the chunk is unhandled, the chunk becomes the reusable buffer instead, and the
+   * result is true.
    */
   leaveChunk(isHeldBack = false): boolean {
     if (this.#own === null) return false;
@@ -110,7 +114,10 @@ export class ReceiveBuffer {
     return false;
   }
 
-  /** The reusable buffer at its normal size. */
+  /**
+   * Returns the current buffer for later reuse. An oversized buffer goes back to the pool instead, and an empty buffer
+   * is returned.
+   */
   #spare(): Uint8Array<ArrayBuffer> {
     if (this.bytes.length <= NORMAL_BYTES) return this.bytes;
     this.#pool.releaseBuffer(this.bytes);
@@ -142,7 +149,7 @@ export class ReceiveBuffer {
     return true;
   }
 
-  /** The length of the frame at the front; valid when at least four bytes are there. */
+  /** The length field of the first frame. Valid only if at least four bytes have been received. */
   get frameLength(): number {
     const { bytes } = this;
     const at = this.#from;
@@ -197,7 +204,7 @@ export class ReceiveBuffer {
     if (this.#to === this.bytes.length) this.#resize(this.bytes.length * 2);
   }
 
-  /** How large the buffer should be for the next read, with `held` bytes in it. */
+  /** Returns the buffer size for the next read. `held` is the number of unhandled bytes in the buffer. */
   #wantedBytes(held: number, capacity: number): number {
     const frameBytes = held >= 4 ? 4 + this.frameLength : 0;
     if (frameBytes > capacity) {
@@ -223,7 +230,7 @@ export class ReceiveBuffer {
     this.#compact(next);
     if (this.bytes.length > NORMAL_BYTES) this.#pool.releaseBuffer(this.bytes);
     this.bytes = next;
-    // The reader must not refer to a released buffer.
+    // Resets the frame reader, so that it does not refer to the released buffer.
     this.frame.restart(next, 0, 0);
   }
 }
@@ -233,7 +240,7 @@ export class ReceiveBuffer {
  * none is detected.
  */
 function otherProtocol(length: number): string {
-  // A handshake record of TLS 1.0 to 1.3.
+  // These first bytes start a handshake record of TLS 1.0 to 1.3.
   if (length >> 8 === 0x160301 || length >> 8 === 0x160303) return ": the client uses TLS";
   return httpMethods.has(length) ? ": the client uses HTTP" : "";
 }

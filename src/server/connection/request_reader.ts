@@ -18,14 +18,14 @@ import {
 } from "../limits/request_memory.ts";
 
 /**
- * If at least this many bytes of a frame are missing, they are read directly into the frame's buffer. This needs
- * support from the network.
+ * If at least this many bytes of a frame are missing, they are read directly into the frame's buffer, provided that the
+ * socket supports `readNow`.
  */
 const DIRECT_READ_BYTES = 64 * 1024;
 /** The maximum size of one read, in bytes. Touching a megabyte of new memory can take a few milliseconds. */
 const MAX_READ_BYTES = 1024 * 1024;
 
-/** Shared by the readers of all connections. */
+/** The server components that the readers of all connections share. */
 export interface ReaderTools {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -39,7 +39,7 @@ export interface FrameHandler {
   readonly closed: boolean;
   /** Whether the connection accepts no more requests. */
   readonly isDraining: boolean;
-  /** Its client's address, for the log. */
+  /** The client's address, for log messages. */
   readonly client: string;
   /**
    * Handles the complete frames in the buffer. Returns false if the next frame has to wait. `isLast` is false when more
@@ -59,13 +59,13 @@ export class RequestReader implements Sender {
   readonly #handler: FrameHandler;
   readonly #tools: ReaderTools;
   readonly #times: ConnectionTimes;
-  /** The last chunk, kept while part of it is waiting to be handled, and the number of bytes consumed from it. */
+  /** The current chunk, kept while part of it is unhandled, and the number of bytes consumed from it. */
   #chunk: Uint8Array<ArrayBuffer> | null = null;
   #chunkAt = 0;
-  /** The memory of the request that is arriving; null for a small one. */
+  /** The memory reservation for the request being received; null for a small request, which needs none. */
   #claim: MemoryClaim | null = null;
   #whenClaimed: (() => void) | undefined;
-  /** When reading started, in monotonic milliseconds; Infinity while the connection has paused the reader. */
+  /** When reading last resumed, in monotonic milliseconds; Infinity while the connection has paused the reader. */
   #readsSinceMs = -Infinity;
 
   constructor(
@@ -88,26 +88,33 @@ export class RequestReader implements Sender {
     return Math.max(this.#times.lastActiveMs, this.#readsSinceMs);
   }
 
-  /** Reads until the client leaves or the connection is closed. Rejects when the socket or a frame is broken. */
+  /**
+   * Reads requests until the client disconnects or the connection is closed. Rejects on a socket error or an invalid
+   * frame.
+   */
   async run(): Promise<void> {
     if (this.#stream.takeChunks === undefined) await this.#readInto();
     else await this.#readChunks();
   }
 
-  /** Drops the frame at the front, which was handled. */
+  /** Drops the first frame after it was handled, and releases its memory reservation. */
   dropFrame(): void {
     this.#received.dropFrame();
     this.#releaseMemory();
   }
 
-  /** Ends the wait for memory. The connection is closed. */
+  /**
+   * Called when the connection closes. Releases the memory reservation and wakes the reader if it is waiting for
+   * memory.
+   */
   close(): void {
     this.#releaseMemory();
     this.#whenClaimed?.();
   }
 
   giveUp(heldBytes: number): void {
-    // A complete request is not stalled by its client: it is only waiting for earlier requests.
+    // Keeps the connection open if the request has fully arrived. Its client is not stalled; the request is only
+    // waiting for earlier requests.
     if (this.#received.missingBytes === 0) return;
     this.#tools.refusals.write("warn", "closed a connection that stalled in the middle of a request", {
       client: this.#handler.client,
@@ -153,7 +160,7 @@ export class RequestReader implements Sender {
     }
   };
 
-  /** Handles a chunk, or its rest, until a frame has to wait; `#chunk` then keeps the remainder. */
+  /** Handles the frames of a chunk until one of them must wait. `#chunk` then keeps the chunk for the next call. */
   #handleChunk(chunk: Uint8Array<ArrayBuffer>): void {
     this.#chunk = chunk;
     while (this.#chunkAt < chunk.length && !this.#handler.closed && !this.#handler.isDraining) {
@@ -172,7 +179,9 @@ export class RequestReader implements Sender {
     return this.#stream.readNow !== undefined && this.#received.missingBytes >= DIRECT_READ_BYTES;
   }
 
-  /** Reads the part of a large frame that has arrived, without the copy that chunks need. */
+  /**
+   * Reads the available bytes of a large frame directly into the receive buffer, which avoids copying them from chunks.
+   */
   *#takeLarge(): Steps<void> {
     while (!this.#handler.closed && !this.#handler.isDraining && this.#isLargeMissing) {
       const space = this.#received.space();
@@ -183,13 +192,13 @@ export class RequestReader implements Sender {
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
       if (this.#lacksMemory()) yield this.#memory();
-      // Yields only for very large requests. Ordinary requests arrive complete, and with Bun a wait would delay the
-      // following chunks to another turn.
+      // Yields to the event loop only for very large requests. Ordinary requests arrive in one piece, and on Bun a
+      // yield would delay the following chunks to the next iteration.
       if (this.#received.missingBytes > MAX_READ_BYTES) yield;
     }
   }
 
-  /** Handles the frames that had to wait until there was room for their responses. */
+  /** Waits until the connection may continue, and then handles the frames that had to wait. */
   async #handleRest(): Promise<void> {
     this.#readsSinceMs = Infinity;
     do {
@@ -221,7 +230,7 @@ export class RequestReader implements Sender {
     return this.#claim.wake !== null;
   }
 
-  /** Resolves when the request may proceed, or the connection has closed. */
+  /** Waits until the memory for the current request is granted, or the connection has closed. */
   async #memory(): Promise<void> {
     await new Promise<void>((resolve) => this.#whenClaimed = resolve);
     this.#readsSinceMs = this.#tools.clock.monotonicMs();

@@ -27,11 +27,11 @@ export interface PendingResponse extends Omit<Dispatched, "result">, RequestTime
   encodedMs: number;
   body: unknown;
   ready: boolean;
-  /** Whether the response is encoded separately and in steps. */
+  /** Whether the response is so large that it is encoded on its own and in steps. */
   isLong: boolean;
 }
 
-/** Shared by the queues of all connections. */
+/** The server components that the response queues of all connections share. */
 export interface ResponseTools {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -101,7 +101,7 @@ export class ResponseQueue {
     this.flush();
   }
 
-  /** Writes the responses that are next in order. Never throws. */
+  /** Writes the ready responses at the head of the queue. Never throws. */
   flush(): void {
     if (this.#writing || this.#connection.closed || this.#pending[0]?.ready !== true) return;
     try {
@@ -128,7 +128,7 @@ export class ResponseQueue {
     if (this.size === 0) this.#connection.onIdle();
   }
 
-  /** Encodes the responses at the front that are ready; returns how many. */
+  /** Encodes the ready responses at the head of the queue into `writer`, and returns their number. */
   #encodeReady(writer: ByteWriter): number {
     let count = 0;
     const encodedMs = this.#times.nowMs;
@@ -207,7 +207,10 @@ export class ResponseQueue {
     return { bytes, sinceMs: this.#tools.clock.monotonicMs(), giveUp };
   }
 
-  /** The operating system has taken the first `count` responses, which `writer` held. */
+  /**
+   * Called when the operating system has accepted the first `count` responses. Records their metrics, removes them from
+   * the queue, and releases `writer`.
+   */
   #onWritten(writer: ByteWriter, count: number): void {
     const sentMs = this.#times.lastActiveMs = this.#times.nowMs = this.#tools.clock.monotonicMs();
     for (let index = 0; index < count; index++) {

@@ -5,9 +5,12 @@
 
 import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rate.ts";
 
-/** The current values of `max.connection.creation.rate`; `Infinity` is no limit. */
+/** The current values of `max.connection.creation.rate`. `Infinity` means no limit. */
 export interface AcceptLimits {
-  /** For all listeners together; `Infinity` for the inter-broker listener, which clients must not delay. */
+  /**
+   * The broker-wide limit, shared by all listeners. It is `Infinity` for the inter-broker listener, so that clients
+   * cannot delay connections between brokers.
+   */
   readonly broker: number;
   readonly listener: number;
 }
@@ -15,7 +18,7 @@ export interface AcceptLimits {
 export class AcceptRate {
   readonly #windows: QuotaWindows;
   readonly #limits: (listener: string) => AcceptLimits;
-  /** By listener; the rate of the whole broker is under null. */
+  /** The measured connection rate of each listener. The key null holds the rate of the whole broker. */
   readonly #rates = new Map<string | null, SampledRate>();
 
   constructor(windows: QuotaWindows, limits: (listener: string) => AcceptLimits) {

@@ -1,7 +1,7 @@
 /**
- * Decides which connections a server accepts when it reaches its limits. Other brokers may always connect, because
- * replicas would fall out of sync under high load if they could not fetch. To recognize brokers, the server lets a few
- * connections above the limits send their first request.
+ * Decides which connections a server accepts when it reaches its limits. Other brokers may still connect, because
+ * replicas would fall out of sync if they could not fetch. To recognize brokers, the server lets a few connections
+ * above the limits send their first request.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
@@ -9,10 +9,10 @@ import { canonicalHost } from "../../security/acl/hosts.ts";
 
 /** How many connections above the limits are reserved for brokers. */
 const RESERVED_FOR_BROKERS = 64;
-/** The timeout for the first request of such a connection, in milliseconds. */
+/** How long a connection above the limits may take to send its first request, in milliseconds. */
 export const FIRST_REQUEST_TIMEOUT_MS = 2_000;
 
-/** The current limits. */
+/** The current limits on the number of connections. */
 export interface AdmissionLimits {
   readonly maxConnections: number;
   readonly maxConnectionsPerIp: number;
@@ -24,11 +24,11 @@ export interface AdmissionLimits {
 
 export type Admission =
   | { readonly kind: "any" }
-  /** Only a broker may stay; `limit` is the config whose limit is exceeded. */
+  /** The connection is accepted only if it comes from a broker. `limit` names the config that is exceeded. */
   | { readonly kind: "broker"; readonly limit: string }
   | { readonly kind: "none"; readonly limit: string };
 
-/** A new connection. The counts include it. */
+/** A new connection, with the current connection counts. The counts include the new connection. */
 export interface NewConnection {
   readonly ip: string;
   readonly listener: string;
@@ -39,7 +39,7 @@ export interface NewConnection {
   readonly count: number;
 }
 
-/** Decides about a connection that has just been accepted. */
+/** Decides whether a new connection is accepted, accepted only if it comes from a broker, or rejected. */
 export function admissionOf(limits: AdmissionLimits, one: NewConnection): Admission {
   const perIp = limits.perIpOverrides?.get(canonicalHost(one.ip)) ?? limits.maxConnectionsPerIp;
   const excess = {

@@ -21,7 +21,7 @@ import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";
 import { ConnectionQuota } from "./connection_quota.ts";
 import { type Handler, NO_RESPONSE, type RequestContext } from "../handlers.ts";
 
-/** The quotas of entities. The map is immutable; its keys do not matter here. */
+/** An immutable map of quota entities with their limits. Only its values are used. */
 export type QuotaMap = { readonly size: number; values(): Iterable<QuotaEntity> };
 
 /** A finished request. */
@@ -39,7 +39,7 @@ const EMPTY: QuotaMap = new Map();
 export class ClientQuotas {
   readonly produced: RateMeters;
   readonly consumed: RateMeters;
-  /** In percent of one processor. */
+  /** Meters for the request time quota, in percent of one processor. */
   readonly requestTime: RateMeters;
   readonly connections: ConnectionQuota;
   readonly #clock: Pick<Clock, "monotonicMs">;
@@ -64,12 +64,15 @@ export class ClientQuotas {
     for (const meters of [this.produced, this.consumed, this.requestTime]) meters.useQuotas(entities);
   }
 
-  /** The maximum bytes of records in one fetch response. */
+  /** Returns the maximum bytes of records that the client's fetch quota allows in one response. */
   maxFetchBytes(context: RequestContext): number {
     return this.consumed.isActive ? Math.max(1, this.consumed.most(clientOf(context))) : Infinity;
   }
 
-  /** Wraps a handler so that its clients are measured. Without any quota this costs one comparison. */
+  /**
+   * Wraps a handler so that its requests count against client quotas. If no quota is configured, the overhead is one
+   * comparison.
+   */
   measured(handler: Handler): Handler {
     const { api, handle } = handler;
     if (api.key === writeTxnMarkers.key) return handler;
@@ -86,7 +89,8 @@ export class ClientQuotas {
 
   /** Calls the handler and measures the client's usage. */
   *#measure({ api, handle }: Handler, request: unknown, context: RequestContext): Steps<unknown> {
-    // The bytes of the request are only valid until the handler waits.
+    // Counts the produced bytes before calling the handler, because the request's records are valid only until the
+    // handler waits.
     const sentBytes = api.key === produce.key ? producedBytes(request as ProduceRequest) : 0;
     let busyMs = 0;
     const steps = function* (): Steps<unknown> {
@@ -121,7 +125,7 @@ export class ClientQuotas {
   }
 }
 
-/** Runs the same steps, and passes the duration of each to `onStep`. */
+/** Wraps `steps`, and reports the duration of each step to `onStep`. */
 function* timed<R>(
   steps: Steps<R>,
   clock: Pick<Clock, "monotonicMs">,
@@ -142,12 +146,18 @@ function* timed<R>(
   }
 }
 
-/** The client for quotas. Kafka uses only the name of a principal, not its type. */
+/**
+ * Returns the user and client id that select a request's quota. As in Kafka, the user is the principal's name, without
+ * its type.
+ */
 export function clientOf({ clientId, connection }: RequestContext): MeasuredClient {
   return { user: connection.principal.name, clientId: clientId ?? "" };
 }
 
-/** Replication has quotas of its own. */
+/**
+ * Whether a request is a follower's fetch. Such requests are exempt from client quotas, because replication has its own
+ * quotas.
+ */
 function isReplica(api: Api, request: FetchRequest): boolean {
   return api.key === fetch.key && (request.replicaId >= 0 || request.replicaState.replicaId >= 0);
 }
@@ -170,7 +180,7 @@ function consumedBytes({ responses }: FetchResponse): number {
   return bytes;
 }
 
-/** The time over which a client's use is measured. */
+/** Reads the number and length of the quota windows from the config. */
 export function quotaWindows(config: BrokerConfig): QuotaWindows {
   return { count: config.get("quota.window.num"), sizeMs: config.get("quota.window.size.seconds") * 1000 };
 }

@@ -8,7 +8,7 @@ import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rat
 import type { QuotaMap } from "./client_quotas.ts";
 
 const KIND = "connection_creation_rate";
-/** How many addresses are measured at a time. */
+/** The maximum number of client addresses whose connection rate is tracked at the same time. */
 const MAX_MEASURED = 10_000;
 
 export class ConnectionQuota {
@@ -18,7 +18,7 @@ export class ConnectionQuota {
   readonly #hosts: HostAddresses;
   readonly #logger: Logger;
   #quotas: QuotaMap | undefined;
-  /** By address; the default is under null. */
+  /** The connection rate limit of each address. The key null holds the default limit. */
   readonly #limits = new Map<string | null, number>();
   readonly #rates = new Map<string, SampledRate>();
 
@@ -58,7 +58,10 @@ export class ConnectionQuota {
     if (this.#limits.size === 0) this.#rates.clear();
   }
 
-  /** Counts a connection. Returns the delay in milliseconds before it must be closed, or 0 if it may stay open. */
+  /**
+   * Counts a new connection. Returns 0 if it is within the quota. Otherwise returns the delay, in milliseconds, after
+   * which the caller must close it.
+   */
   take(host: string, nowMs: number): number {
     if (this.#limits.size === 0) return 0;
     const address = canonicalHost(host);

@@ -1,40 +1,48 @@
 /**
- * Limits the memory of large requests while they arrive (`queued.max.request.bytes`). Above the limit, a new request is
- * not read until others are done. Small requests wait less than large requests. While requests wait, clients that have
- * stalled in the middle of a request are disconnected. Ordinary requests have a separate limit, so they never wait for
- * the few very large requests.
+ * Limits the memory of large requests while they are being received (`queued.max.request.bytes`). Above the limit, a
+ * new request is not read until others are done; smaller requests are admitted sooner. While requests wait, clients
+ * that stall in the middle of a request are disconnected. Requests of ordinary size have a separate share of the
+ * memory, so they never wait for very large requests.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 
 /** Requests up to this size, in bytes, are not limited: every connection has a buffer for them. */
 export const FREE_REQUEST_BYTES = 64 * 1024;
-/** The largest ordinary request: a batch of `max.message.bytes` and its envelope. */
+/**
+ * The size limit for an "ordinary" request: one batch of the default `max.message.bytes`, plus the rest of the request.
+ */
 const ORDINARY_BYTES = 1024 * 1024 + 64 * 1024;
-/** The fraction of the memory for ordinary requests. */
+/** The fraction of the request memory that is reserved for requests of ordinary size. */
 const ORDINARY_SHARE = 0.25;
-/** How long a client may send nothing in the middle of a request while others wait, in milliseconds. */
+/** How long a client may stall in the middle of a request while other requests wait for memory, in milliseconds. */
 const STALL_TIMEOUT_MS = 3_000;
 const CHECK_INTERVAL_MS = 1_000;
 /**
- * Lets small requests overtake large requests: in the queue, a request is moved back by one millisecond per this many
- * bytes of its size.
+ * Lets small requests overtake large ones in the queue for memory. A request is ordered as if it had arrived one
+ * millisecond later for every this many bytes of its size.
  */
 const BYTES_PER_MS = 10 * 1024;
 
-/** The connection that a request comes over. */
+/** The connection on which a request is being received. */
 export interface Sender {
-  /** When the client last sent data, or when the server last paused reading from it, in monotonic milliseconds. */
+  /**
+   * When the connection was last active or the server last resumed reading from it, in monotonic milliseconds. Infinity
+   * while the server has paused reading.
+   */
   readonly lastActiveMs: number;
   /** Closes the connection, because other requests are waiting for the memory that its request holds. */
   giveUp(heldBytes: number): void;
 }
 
-/** The memory of a request that has begun to arrive. */
+/** A memory reservation for a request that is being received. */
 export interface MemoryClaim {
   readonly bytes: number;
   readonly sender: Sender;
-  /** The order of waiting requests: the earliest goes first. In monotonic milliseconds. */
+  /**
+   * The sort key in the queue for memory: the arrival time plus a penalty for size, in monotonic milliseconds. The
+   * lowest value goes first.
+   */
   readonly turnMs: number;
   /** Called when the memory is granted; null afterwards. */
   wake: (() => void) | null;
@@ -91,7 +99,7 @@ export class RequestMemory {
   readonly #large: SizeClass;
   #timer: Timer | null = null;
 
-  /** `maxBytes` of 0 or less set no limit, as in Kafka. */
+  /** If `maxBytes` is 0 or less, there is no limit, as in Kafka. */
   constructor(maxBytes: number, parts: { readonly clock: Clock; readonly timers: Timers }) {
     const limit = maxBytes <= 0 ? Infinity : maxBytes;
     this.#parts = parts;
@@ -108,7 +116,7 @@ export class RequestMemory {
     return claim;
   }
 
-  /** Returns the memory of a request that is done, or whose connection has closed. */
+  /** Releases the memory of a request that is done, or whose connection has closed. */
   release(claim: MemoryClaim): void {
     this.#classOf(claim).remove(claim);
   }
@@ -128,14 +136,16 @@ export class RequestMemory {
     this.#timer ??= timers.after(CHECK_INTERVAL_MS, () => {
       this.#timer = null;
       const nowMs = clock.monotonicMs();
-      // Skips the check if the timer fired late. After a long turn of the event loop, clients may have sent data that
-      // are not read yet.
+      // Skips the check for stalled clients if the timer fired late. The event loop was then blocked, so clients may
+      // have sent data that has not been read yet.
       if (nowMs - dueMs < CHECK_INTERVAL_MS) this.#dropStalled(nowMs - STALL_TIMEOUT_MS);
       if (this.#ordinary.waiting.size + this.#large.waiting.size > 0) this.#watch();
     });
   }
 
-  /** Closes connections that delay others and have sent nothing since `sinceMs`. */
+  /**
+   * Closes the connections that hold memory that other requests wait for, and that have sent nothing since `sinceMs`.
+   */
   #dropStalled(sinceMs: number): void {
     for (const one of [this.#ordinary, this.#large]) {
       if (one.waiting.size === 0) continue;

@@ -1,18 +1,21 @@
 /**
  * Limits the memory of responses that clients do not read (`queued.max.response.bytes`). One slow reader needs little
- * memory, but hundreds need a lot. As memory runs low, responses contain fewer records. Above the limit, connections
- * that have read nothing for some seconds are closed. Above twice the limit, the connections that have waited longest
- * are closed, too.
+ * memory, but hundreds need a lot. As memory runs low, responses contain fewer records. Above the limit, a connection
+ * is closed if its response has been unsent for several seconds. Above twice the limit, the connections with the oldest
+ * unsent responses are closed immediately.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 
-/** How long a client may read nothing while the limit is exceeded, in milliseconds. */
+/**
+ * How long a response may stay unsent while the memory limit is exceeded, in milliseconds. Its connection is then
+ * closed.
+ */
 const STALL_TIMEOUT_MS = 5_000;
 const CHECK_INTERVAL_MS = 1_000;
 /** Each response may use this fraction of the remaining memory. */
 const SHARE_OF_ROOM = 1 / 16;
-/** The size that every response may have, in bytes. */
+/** The lower bound of the response size limit, in bytes. It applies however little memory is left. */
 const MIN_ANSWER_BYTES = 64 * 1024;
 
 /** A response that a client has not read completely. */
@@ -26,7 +29,7 @@ export interface UnsentAnswer {
 export class UnsentAnswers {
   readonly #maxBytes: number;
   readonly #parts: { readonly clock: Clock; readonly timers: Timers };
-  /** The longest waiting first. */
+  /** The unsent responses, oldest first. */
   readonly #answers = new Set<UnsentAnswer>();
   #bytes = 0;
   #timer: Timer | null = null;

@@ -1,6 +1,6 @@
 /**
- * The ApiVersions handler (18). It is built from the handler table that it describes, so the two cannot differ. KIP-35,
- * KIP-511 (client name and version), KIP-584 (features), KIP-1242 (clients that reached the wrong node).
+ * The ApiVersions handler (18). It is built from the handler table, so it advertises exactly the served APIs. See
+ * KIP-35, KIP-511 (client name and version), KIP-584 (features) and KIP-1242 (clients that reached the wrong node).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -34,7 +34,10 @@ const OWN_CLIENT = "sluice";
 /** The pattern that KIP-511 allows for a client's software name and version. */
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
-/** The responding node. From v5 a client can specify the node that it expects, and other nodes return an error. */
+/**
+ * The identity of this node. From ApiVersions v5, a client can name the node that it expects, and any other node
+ * returns an error.
+ */
 export interface ServedBy {
   readonly clusterId: string;
   readonly nodeId: number;
@@ -71,7 +74,8 @@ export function handlerTable(
       activity.software = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`;
     }
     const { supported, finalized, finalizedEpoch } = features();
-    // Below v4 a feature with minimum 0 would break old Java clients (KAFKA-17492).
+    // Before ApiVersions v4, omits features whose minimum version is 0, because they break old Java clients
+    // (KAFKA-17492).
     const shown = supported.filter((one) => context.apiVersion >= 4 || one.minVersion > 0);
     return {
       errorCode: ErrorCode.NONE,

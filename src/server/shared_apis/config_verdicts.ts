@@ -1,7 +1,4 @@
-/**
- * Handles a request to alter configs. This node decides on some of its resources, and the controller decides on the
- * others.
- */
+/** Splits a request to alter configs: this node handles some resources itself, and the controller handles the rest. */
 
 import type { alterConfigs, AlterConfigsResponse } from "../../protocol/messages/33_alter_configs.ts";
 import type { incrementalAlterConfigs } from "../../protocol/messages/44_incremental_alter_configs.ts";
@@ -16,7 +13,10 @@ export type AlteredResource = AlterRequest["resources"][number];
 /** The result for one resource. */
 export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "errorMessage">;
 
-/** Combines the local verdicts with the results that `ask` returns for all other resources, in request order. */
+/**
+ * Builds the response to a request that alters configs. `verdicts` holds the results for the resources handled locally;
+ * `ask` forwards all other resources. The results keep the request's order.
+ */
 export async function withVerdicts<R extends AlterRequest>(
   request: R,
   verdicts: ReadonlyMap<AlteredResource, Verdict>,

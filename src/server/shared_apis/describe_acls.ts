@@ -42,7 +42,7 @@ export function* describeAclsOf(
   return yield* search(acls, filter);
 }
 
-/** Each step checks one ACL. */
+/** Collects the ACLs that match `filter`, grouped by resource. Yields before each ACL. */
 function* search(acls: AclMap, filter: AclFilter): PlainSteps<DescribeAclsResponse> {
   const byPattern = new Map<string, Resource & { readonly acls: Rule[] }>();
   for (const acl of acls.values()) {

@@ -33,7 +33,7 @@ type Resource = DescribeConfigsRequest["resources"][number];
 /** The protocol's types of resources. */
 const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
 
-/** Where a node finds configs. */
+/** The node state needed to describe configs. */
 export interface ConfigSource {
   readonly access: Access;
   readonly nodeId: number;
@@ -90,8 +90,8 @@ function describeRow(
 ): Result["configs"][number] {
   const hasRoom = isFlexible(describeConfigs.response, request.apiVersion);
   /**
-   * Early API versions limit the string length, so a longer value is omitted. Such a value can come from a file or an
-   * older node.
+   * Reports a value as null if it is too long for the strings of early API versions. Such a value can come from a
+   * config file or an older node.
    */
   const shown = (value: string | null) => value === null || hasRoom || fitsString(value) ? value : null;
   return {

@@ -12,7 +12,7 @@ import type { Access, Asker } from "../access/access.ts";
 import { configsError } from "../access/config_access.ts";
 import type { AlteredResource, Verdict } from "./config_verdicts.ts";
 
-/** Log levels by Kafka's names, in the order in which its error messages list them. */
+/** Maps Kafka's log level names to Sluice's. The order is that of Kafka's error message. */
 const levels: Readonly<Record<string, LogLevel>> = {
   DEBUG: "debug",
   ERROR: "error",
@@ -22,7 +22,7 @@ const levels: Readonly<Record<string, LogLevel>> = {
   WARN: "warning",
 };
 
-/** The protocol's type of the resource. */
+/** The config resource type for broker loggers in the Kafka protocol. */
 const BROKER_LOGGER = 8;
 const ROOT = "root";
 
@@ -37,7 +37,10 @@ export function loggerRows({ threshold }: Logger): ConfigRow[] {
 
 type Change = IncrementalAlterConfigsRequest["resources"][number]["configs"][number];
 
-/** The result for one resource of a request to alter configs; null if the resource is not a logger. */
+/**
+ * Handles a logger resource in a request to alter configs, and returns its result. Returns null if the controller must
+ * handle the resource.
+ */
 export function loggersVerdict(
   node: { readonly nodeId: number; readonly logger: Logger; readonly access: Access },
   resource: AlteredResource,

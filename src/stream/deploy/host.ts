@@ -1,4 +1,7 @@
-/** Runs the deployed programs on one broker: follows their topic, and reports the state of each program there. */
+/**
+ * Runs the deployed stream programs on one broker. Follows the topic of deployed programs, and writes each program's
+ * state to that topic.
+ */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { Producer } from "../../client/producer/producer.ts";
@@ -13,17 +16,20 @@ import { PrintedLines } from "./printed_lines.ts";
 import { type InstanceStatus, type Program, report } from "./programs.ts";
 import { createProgramTopics, ProgramsReader } from "./topic.ts";
 
-/** The longest long poll for new records of the topic, in milliseconds. */
+/** The maximum wait of a fetch from the topic of deployed programs, in milliseconds. */
 const FOLLOW_MS = 1_000;
 const BACKOFF = { firstMs: 200, maxMs: 10_000 };
-/** How long the last reports may take when the broker stops, in milliseconds. */
+/** How long the broker waits for its last status reports to be written when it stops, in milliseconds. */
 const FLUSH_TIMEOUT_MS = 1_000;
 
 export interface HostParts {
   readonly brokerId: number;
-  /** The replication factor for the topics of programs. It applies once there are enough brokers. */
+  /**
+   * The replication factor for the topics that store programs and their output. They have fewer replicas until the
+   * cluster has enough brokers.
+   */
   readonly replicationFactor: number;
-  /** Opens a client with the rights of the broker, which the host closes. */
+  /** Opens a Kafka client with the broker's permissions. `ProgramHost` closes it. */
   readonly openClient: () => Cluster;
   readonly start: KeeperParts["start"];
   /** Called whenever a program reports its state. `isFailing` is null when the program has been stopped. */
@@ -63,7 +69,10 @@ export class ProgramHost {
     void this.#follow();
   }
 
-  /** Stops all programs. Waits only briefly for a cluster that does not respond. */
+  /**
+   * Stops all programs. Then flushes the last status reports, with a short timeout in case the cluster does not
+   * respond.
+   */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#reading.close();

@@ -10,21 +10,21 @@ const BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
 /** How long a program may take to stop before it is killed, in milliseconds. */
 const STOP_TIMEOUT_MS = 4_000;
 
-/** The prefix of a line in which a program's process sends a {@link ProgramWord} to its broker. */
+/** The prefix that marks an output line of a program as a status message ({@link ProgramWord}) for its broker. */
 export const WORD_MARK = "\x1e";
 
 export type ProgramWord =
-  /** The tasks that it runs now. */
+  /** The tasks that the program is currently running. */
   | { readonly tasks: readonly string[] }
-  /** Why it ends. */
+  /** The error that makes the program exit. */
   | { readonly failure: string };
 
 export interface KeeperParts {
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
-  /** Starts the process. Throws when this broker cannot run it. */
+  /** Starts the program's process. Throws if this broker cannot run the program. */
   start(program: Program, onLine: (line: string) => void): Promise<SupervisedChild>;
   onStatus(status: InstanceStatus): void;
-  /** A line that the program has printed. */
+  /** Called with each line that the program prints. */
   onLine(line: string): void;
 }
 
@@ -49,7 +49,7 @@ export class Keeper {
     });
   }
 
-  /** Resolves when the process has ended; it is killed after a timeout. */
+  /** Stops the program and resolves when its process has exited. The process is killed after a timeout. */
   stop(): Promise<void> {
     return this.#supervisor.stop();
   }
@@ -87,7 +87,7 @@ export class Keeper {
   }
 }
 
-/** Null for anything else that the program prints. */
+/** Parses a status message from a program. Returns null if the line is not a valid message. */
 function wordIn(line: string): ProgramWord | null {
   try {
     const word = JSON.parse(line.slice(WORD_MARK.length)) as Partial<Record<"tasks" | "failure", unknown>>;

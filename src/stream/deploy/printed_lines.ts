@@ -8,7 +8,10 @@ export class PrintedLines {
   #taken = 0;
   #leftOut = 0;
 
-  /** The lines to store after the program has printed `line`: usually that line. */
+  /**
+   * Returns the lines to store for a printed `line`: normally that line, or nothing above the rate limit. A note about
+   * earlier dropped lines may come first.
+   */
   take(line: string, nowMs: number): string[] {
     const second = Math.floor(nowMs / 1_000);
     const kept: string[] = [];

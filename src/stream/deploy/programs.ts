@@ -10,40 +10,40 @@ export type ProgramFlags = Readonly<Record<string, string>>;
 /** The state of a program on one broker. */
 export interface InstanceStatus {
   readonly state: "starting" | "running" | "failing";
-  /** Why it failed; null in other states. */
+  /** The reason for the failure if the state is "failing"; otherwise null. */
   readonly reason: string | null;
   /** The last failure, which is kept across restarts; null if there was none. */
   readonly lastError: string | null;
-  /** The tasks that it runs, such as `0_3`. */
+  /** The tasks that the program runs on this broker, such as `0_3`. */
   readonly tasks: readonly string[];
-  /** The version of the program that has this state. */
+  /** The program version that this status refers to. */
   readonly version: number;
 }
 
 export interface Program {
   readonly name: string;
-  /** JavaScript. */
+  /** The program's JavaScript source. */
   readonly text: string;
   readonly flags: ProgramFlags;
   /** The offset of the program's record, which increases with each deployment. */
   readonly version: number;
   /** The principal that deployed the program, such as "User:alice"; null if no broker has recorded it. */
   readonly deployedBy: string | null;
-  /** In Unix milliseconds. */
+  /** The time of the deployment, in Unix milliseconds. */
   readonly deployedMs: number;
   readonly isPaused: boolean;
-  /** By broker. */
+  /** The program's status on each broker, keyed by broker id. */
   readonly instances: ReadonlyMap<number, InstanceStatus>;
 }
 
-/** A record to store. A null value is a tombstone. */
+/** A record to write to the topic of deployed programs. A null value is a tombstone. */
 export interface ProgramRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
   readonly headers?: readonly RecordHeader[];
 }
 
-/** A record that was read. */
+/** A record read from the topic of deployed programs. */
 export interface StoredRecord {
   readonly offset: number;
   readonly timestamp: number | bigint;
@@ -52,7 +52,10 @@ export interface StoredRecord {
   readonly headers: readonly RecordHeader[];
 }
 
-/** The name is also the application id, which is part of the names of topics. */
+/**
+ * The valid program names. They are restricted because the name is also the application id, which becomes part of topic
+ * names.
+ */
 const NAME = /^[\w.-]{1,100}$/;
 const FLAGS = "flags";
 
@@ -60,7 +63,7 @@ export function isProgramName(name: string): boolean {
   return NAME.test(name);
 }
 
-/** The state built so far from the records of one name. */
+/** The state of one program, built from its records so far. */
 interface Entry {
   program: Omit<Program, "isPaused" | "instances"> | null;
   isPaused: boolean;
@@ -70,7 +73,7 @@ interface Entry {
 export class Programs {
   readonly #entries = new Map<string, Entry>();
 
-  /** Sorted by name. */
+  /** All deployed programs, sorted by name. */
   get all(): Program[] {
     const found = [...this.#entries.values()].flatMap(({ program, isPaused, instances }) =>
       program === null ? [] : [{ ...program, isPaused, instances }]
@@ -82,7 +85,10 @@ export class Programs {
     return this.all.find((one) => one.name === name);
   }
 
-  /** Skips invalid records: any client with write access may send them. */
+  /**
+   * Applies a record of the programs topic. Invalid records are skipped, because any client with write access can send
+   * them.
+   */
   apply(record: StoredRecord): void {
     const [kind, name = "", id] = (textOf(record.key ?? new Uint8Array(0)) ?? "").split("/");
     if (!isProgramName(name) || (kind === "instance") !== /^\d{1,10}$/.test(id ?? "")) return;
@@ -146,13 +152,19 @@ export function pause(name: string, isPaused: boolean): ProgramRecord {
   return { key: encodeUtf8(`pause/${name}`), value: isPaused ? encodeUtf8("{}") : null };
 }
 
-/** The records that remove a program, and the reports of brokers that may no longer exist. */
+/**
+ * Returns the records that remove a program. They also delete its status on all brokers, because some of those brokers
+ * may no longer exist.
+ */
 export function removal({ name, instances }: Program): ProgramRecord[] {
   const reports = [...instances.keys()].map((brokerId) => report(name, brokerId, null));
   return [{ key: encodeUtf8(`program/${name}`), value: null }, pause(name, false), ...reports];
 }
 
-/** The record with the state on one broker; a null status means that the broker does not run the program. */
+/**
+ * Returns the record that reports a program's status on one broker. A null `status` means that the broker does not run
+ * the program.
+ */
 export function report(name: string, brokerId: number, status: InstanceStatus | null): ProgramRecord {
   const value = status === null ? null : encodeUtf8(JSON.stringify(status));
   return { key: encodeUtf8(`instance/${name}/${brokerId}`), value };

@@ -15,7 +15,7 @@ const topicConfigs = {
   [PROGRAMS_TOPIC]: [
     ["cleanup.policy", "compact"],
     ["segment.bytes", "16777216"],
-    // The time of a deployment must not depend on a client's clock.
+    // Uses the broker's time for records, because the time of a deployment must not depend on a client's clock.
     ["message.timestamp.type", "LogAppendTime"],
   ],
   [PROGRAM_LOGS_TOPIC]: [
@@ -62,7 +62,10 @@ export class ProgramsReader {
   }
 }
 
-/** Stores records, in their order. Resolves with the offset of the first; throws when one is refused. */
+/**
+ * Writes records to the topic of deployed programs, in order. Resolves with the offset of the first record. Throws if a
+ * write fails.
+ */
 export async function storePrograms(cluster: Cluster, records: readonly ProgramRecord[]): Promise<number> {
   const producer = new Producer(cluster, {
     idempotent: false,

@@ -1,4 +1,4 @@
-/** A stream that is split into several. */
+/** Splits a stream into several branches by predicates. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { Node } from "../graph/node.ts";
@@ -9,7 +9,7 @@ import type { StreamParts } from "./parts.ts";
 
 type Predicate = Parameters<typeof splitting>[0][number];
 
-/** Sends each record to the first branch whose predicate accepts it, and drops the others. */
+/** Sends each record to the first branch whose predicate accepts it. Drops a record that no branch accepts. */
 export class Branches<K, V> {
   readonly #made: StreamParts;
   readonly #node: Node;

@@ -1,4 +1,7 @@
-/** The classes of streams and tables, which create each other but must not import each other. */
+/**
+ * A late-bound table of the stream and table classes. They create each other's instances, and this table avoids
+ * circular imports.
+ */
 
 import type { GroupedStream } from "./groups/grouped_stream.ts";
 import type { GroupedTable } from "./groups/grouped_table.ts";
@@ -13,5 +16,5 @@ interface Classes {
   GroupedTable: typeof GroupedTable;
 }
 
-/** Complete once `index.ts` has been loaded. */
+/** The stream and table classes. This object is fully populated only after `index.ts` has been loaded. */
 export const classes = {} as Classes;

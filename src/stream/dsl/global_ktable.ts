@@ -4,7 +4,7 @@ import { parts, type TableParts } from "./parts.ts";
 
 export class GlobalKTable<K, V> {
   readonly [parts]: Pick<TableParts, "view" | "topics">;
-  /** Only carries the types for the compiler: no object has this field. */
+  /** A type-only field that lets the compiler infer the key and value types. It does not exist at run time. */
   declare readonly types?: readonly [K, V];
 
   constructor(made: Pick<TableParts, "view" | "topics">) {

@@ -40,8 +40,8 @@ import { joinTable, tableOf } from "./joins/table_of.ts";
 /** How records are written to a repartition topic. */
 export interface GroupOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The topic is called `APPLICATION-NAME-repartition`. The default name consists of the stream's first topic and the
-   * operator, plus a number for the second and later operators of the same kind.
+   * The NAME part of the repartition topic `APPLICATION-NAME-repartition`. By default, it consists of the stream's
+   * first topic and the operator, plus a number if that operator is used more than once.
    */
   readonly name?: string;
 }
@@ -57,13 +57,13 @@ export interface PartitionerOptions<K, V> {
 const ASYNC_OPTIONS = ["concurrency", "timeout"];
 
 export interface RepartitionOptions<K, V> extends GroupOptions<K, V>, PartitionerOptions<K, V> {
-  /** Defaults to the number of partitions of the sources. */
+  /** The number of partitions of the repartition topic. Defaults to that of the source topics. */
   readonly partitions?: number;
 }
 
 /**
- * A stream of records. Functions receive null for a missing key or value, regardless of their declared types. They may
- * also return null for a missing key or value.
+ * A stream of records. Functions passed to its operators receive null for a missing key or value, regardless of their
+ * declared types. They may also return null as a key or value.
  */
 export class KStream<K, V> {
   readonly [parts]: StreamParts;
@@ -113,7 +113,7 @@ export class KStream<K, V> {
     );
   }
 
-  /** Replaces each value as {@link mapAsync} does. Keys stay. */
+  /** Like {@link mapAsync}, but replaces only the value of each record. */
   mapValuesAsync<V2>(mapper: (value: V, key: K) => Promise<V2>, options: AsyncOptions = {}): KStream<K, V2> {
     const mapped = async (value: V, key: K) => [key, await mapper(value, key)] as const;
     return this.#then(
@@ -147,7 +147,7 @@ export class KStream<K, V> {
     return this.#then({ kind: "peek", code: look, make: peeking(look) }, "content");
   }
 
-  /** Calls `look` with each record. After a crash it is called again for the last records. */
+  /** Calls `look` with each record. After a crash, it may be called again for the most recently processed records. */
   foreach(look: (value: V, key: K) => void): void {
     this.peek(look);
   }
@@ -166,7 +166,8 @@ export class KStream<K, V> {
       ...one,
       node: one.program.add([one.node, two.node], { kind: "merge", make: passing }),
       topics: [...one.topics, ...two.topics],
-      // If the two streams serialize keys differently, the same key may be in two partitions.
+      // Marks the merged stream for repartitioning if the two streams serialize keys differently, because the same key
+      // may then be in two partitions.
       isRekeyed: one.isRekeyed || two.isRekeyed || !hasSameKeys,
       hasSourceKey: hasSame && one.hasSourceKey && two.hasSourceKey,
       hasSourceValue: hasSame && one.hasSourceValue && two.hasSourceValue,
@@ -211,8 +212,8 @@ export class KStream<K, V> {
   }
 
   /**
-   * Converts the stream to a table with the last value of each key. Offset order decides, so a late record replaces a
-   * record with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
+   * Converts the stream to a table with the last value of each key. "Last" means by offset, so a late record replaces
+   * one with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
    * rows are in a store with a changelog.
    */
   toTable(options: HistoryOptions<K, V> = {}): KTable<K, V> {
@@ -245,9 +246,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * Like {@link join}, but also passes on records that have no partner or no key, with null for the partner. In a join
-   * of two streams, such a record is passed on when a later record shows that no partner can arrive any more. A record
-   * that is already too late for the window is passed on immediately.
+   * Like {@link join}, but also emits records that have no match or no key, with null as the other value. In a join of
+   * two streams, an unmatched record is emitted once stream time has passed its join window. A record that arrives
+   * after its window has closed is emitted immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -265,7 +266,10 @@ export class KStream<K, V> {
     return this.#join("left", other, how);
   }
 
-  /** As {@link leftJoin} of two streams, with null on either side for records that have no partner. */
+  /**
+   * Like {@link leftJoin} of two streams, but emits the unmatched records of both streams, with null for the missing
+   * side.
+   */
   outerJoin<V2, R>(
     other: KStream<K, V2>,
     joiner: (value: V | null, other: V2 | null, key: K) => R,
@@ -275,8 +279,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * Runs custom code with its own stores and timers. Each store has a changelog. When the record function is a
-   * generator, the records that it yields are passed on and determine the types of the result.
+   * Runs a custom processor with its own stores and timers. Each store has a changelog. If the processor's record
+   * function is a generator, the records that it yields are forwarded, and their types become the types of the
+   * resulting stream.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -285,7 +290,10 @@ export class KStream<K, V> {
     return this.#after(this.#process(processor, options, false), "key", "value");
   }
 
-  /** As {@link process} for code that keeps the keys, so that a later aggregate or join needs no repartition topic. */
+  /**
+   * Like {@link process}, but the processor cannot change keys. So a later aggregate or join needs no repartition
+   * topic.
+   */
   processValues<V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: ValueProcessor<K, V, V2, S, R>,
     options: ProcessorOptions<S> = {},
@@ -294,8 +302,8 @@ export class KStream<K, V> {
   }
 
   /**
-   * Writes the records to a topic, or each record to the topic that `topic` returns for it. A record without a value is
-   * a tombstone there.
+   * Writes the records to `topic`, which is a name or a function that returns the topic for each record. A record with
+   * a null value is written as a tombstone.
    */
   to(
     topic: string | ((value: V, key: K) => string),

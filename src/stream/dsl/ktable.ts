@@ -32,8 +32,9 @@ import { storeFor } from "./joins/table_of.ts";
 type Mapper = (value: unknown, key: unknown) => unknown;
 
 /**
- * The last value of each key. Functions are called for existing rows, not for removals. A derived table has a store
- * only if `store` names one. Without a store, each look-up computes the row again.
+ * A table with the last value of each key. Functions passed to its operators are called for existing rows, not for
+ * removals. A derived table has a store only if the `store` option names one. Without a store, each look-up computes
+ * the row again.
  */
 export class KTable<K, V> {
   readonly [parts]: TableParts;
@@ -62,8 +63,9 @@ export class KTable<K, V> {
   }
 
   /**
-   * As {@link mapValues} for code with its own stores and timers. It is also called for removals, with null as the
-   * value. Unless `store` keeps the results, it is called again when a row is looked up or subtracted.
+   * Like {@link mapValues}, but the transformer has its own stores and timers. It is also called for removals, with a
+   * null value. Without the `store` option, it is called again whenever a row is looked up or subtracted from an
+   * aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
@@ -74,7 +76,7 @@ export class KTable<K, V> {
     return this.#derive("transformValues", { open, isFilter: false }, options, Object.values(stores));
   }
 
-  /** A record for each change. The value is null when a row was removed. */
+  /** Converts the table to a stream with one record for each change. The value is null when a row was removed. */
   toStream(): KStream<K, V | null>;
   toStream<K2>(keySelector: (value: V | null, key: K) => K2): KStream<K2, V | null>;
   // deno-lint-ignore no-explicit-any -- The signatures above say what keys there are.
@@ -95,14 +97,14 @@ export class KTable<K, V> {
     });
   }
 
-  /** Writes each change to a topic, which may be compacted: the removal of a row is a tombstone. */
+  /** Writes each change to a topic. The removal of a row is written as a tombstone, so the topic can be compacted. */
   to(topic: string, options: Parameters<KStream<K, V | null>["to"]>[1] = {}): void {
     this.toStream().to(topic, options);
   }
 
   /**
-   * Groups the rows by another key, for an aggregate that follows their changes. They go through a repartition topic. A
-   * row for which `mapper` returns null as the key or the value is in no group.
+   * Groups the rows by a new key, for an aggregate that is updated when rows change. The changes go through a
+   * repartition topic. A row is left out if `mapper` returns a null key or value for it.
    */
   groupBy<K2, V2>(
     mapper: (value: V, key: K) => readonly [K2, V2],
@@ -116,8 +118,8 @@ export class KTable<K, V> {
   }
 
   /**
-   * Delays changes and passes on only the last change of each key: `untilWindowCloses()` or `untilTimeLimit("1m")`.
-   * Changes wait in a store with a changelog until a later record shows that the delay is over.
+   * Delays changes and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
+   * Changes wait in a store with a changelog until the timestamp of a later record shows that the delay is over.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V> {
     const made = this[parts];
@@ -127,7 +129,8 @@ export class KTable<K, V> {
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;
-    // While a change waits, look-ups return the previous value.
+    // Requests the previous value with each change, because look-ups must return that value while the change is
+    // suppressed.
     made.sendPrevious(true);
     const state = {
       store: timeStore<unknown, readonly unknown[]>({
@@ -178,7 +181,10 @@ export class KTable<K, V> {
     return this.#joinBy(other[parts], how, false);
   }
 
-  /** As {@link join}, with null where the other table has no row, or `foreignKey` names none. */
+  /**
+   * Like {@link join}, but the joiner gets null if the other table has no matching row, or if `foreignKey` returns
+   * null.
+   */
   leftJoin<V2, R>(
     other: KTable<K, V2>,
     joiner: (value: V, other: V2 | null, key: K) => R,
@@ -195,7 +201,7 @@ export class KTable<K, V> {
     return this.#joinBy(other[parts], how, true);
   }
 
-  /** As {@link join}, with null where either table has no row. */
+  /** Like {@link join}, but includes the keys that only one table has. The joiner gets null for the missing row. */
   outerJoin<V2, R>(
     other: KTable<K, V2>,
     joiner: (value: V | null, other: V2 | null, key: K) => R,
@@ -215,7 +221,8 @@ export class KTable<K, V> {
     const usual = derivation.isFilter ? former : { ...former, valueSerde: serdeAfter(former.valueSerde) };
     const serdes = chosenSerdes(options, usual);
     const state = this.#state(kind, serdes, options);
-    // If previous values are available, a filter skips the removal of rows that it never passed on.
+    // A filter requests the previous values, if they are available. It can then omit the tombstones of rows that it
+    // never emitted.
     const isFilter = derivation.isFilter && former.hasVersions !== true;
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {
@@ -238,7 +245,10 @@ export class KTable<K, V> {
     });
   }
 
-  /** The table has a store only if the program names one. Otherwise its rows are derived again at each look-up. */
+  /**
+   * Creates the state of a derived table. It has a store only if the `store` option names one; otherwise its rows are
+   * computed again at each look-up.
+   */
   #state(
     kind: string,
     serdes: Pick<TableParts, "keySerde" | "valueSerde">,
@@ -250,7 +260,10 @@ export class KTable<K, V> {
     };
   }
 
-  /** Joins by the key, or by a foreign key when a function that selects it comes before the joiner. */
+  /**
+   * Chooses the kind of table join from the arguments in `how`. Two functions (key selector and joiner) mean a
+   * foreign-key join; one means a join by key.
+   */
   #joinBy<R>(other: TableParts, how: readonly unknown[], isLeft: boolean): KTable<K, R> {
     const [first, second, third] = how;
     if (typeof second !== "function") {

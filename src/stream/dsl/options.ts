@@ -1,4 +1,4 @@
-/** Programs run without a type check, so their options are checked when they are declared. */
+/** Validates the options of stream operators at run time, because programs run without a type check. */
 
 import { nearest } from "../../config/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -7,7 +7,7 @@ export const SERDE_OPTIONS = ["key", "value"] as const;
 export const STORE_OPTIONS = [...SERDE_OPTIONS, "store"] as const;
 export const HISTORY_OPTIONS = [...STORE_OPTIONS, "history"] as const;
 
-/** The types of the options that nothing else checks. */
+/** The expected `typeof` of each option that is not validated elsewhere. */
 const types: Readonly<Record<string, string>> = {
   store: "string",
   name: "string",

@@ -13,12 +13,12 @@ export const parts: unique symbol = Symbol("parts");
 export interface Parts {
   readonly program: Program;
   readonly node: Node;
-  /** The serdes for keys and values unless an option names others. */
+  /** The default serdes for keys and values. An operator's options can override them. */
   readonly keySerde: AnySerde;
   readonly valueSerde: AnySerde;
-  /** The topics whose partitioning the records have. */
+  /** The source or repartition topics that determine how the records are partitioned. */
   readonly topics: readonly TopicName[];
-  /** The name prefix of the join's stores. */
+  /** The prefix of the default names of stores and internal topics. */
   readonly label: string;
 }
 
@@ -28,14 +28,20 @@ export interface StreamParts extends Parts {
   /** Whether keys and values are unchanged from the source, so that the source's bytes can be reused for writing. */
   readonly hasSourceKey: boolean;
   readonly hasSourceValue: boolean;
-  /** The merged streams. For windows, the time of a record's own stream decides whether it is late. */
+  /**
+   * For a cogroup, the nodes of the merged streams. In windowed aggregates, each record is checked for lateness against
+   * the time of its own stream.
+   */
   readonly members?: readonly Node[];
 }
 
 /** Looks up rows of a table. */
 export interface View {
   readonly stores: readonly StoreSpec[];
-  /** A table with a history returns the row as it was at `asOfMs`. Other tables return the latest row. */
+  /**
+   * Returns the look-up function for a task. For a table with a history, that function returns the row as it was at
+   * `asOfMs`; otherwise it returns the latest row.
+   */
   open(task: TaskParts): (key: unknown, asOfMs?: number) => Timed<unknown> | null;
 }
 
@@ -45,8 +51,8 @@ export interface TableParts extends Parts {
   /** Whether the table has a history. Such a table also passes on late changes. */
   readonly hasVersions?: boolean;
   /**
-   * Makes the table add the previous value to each change. Called while the program is declared. Returns false if no
-   * store has the previous values and `mayKeep` does not allow a new store.
+   * Makes the table include the previous value in each change. Called while the program is declared. Returns false if
+   * that would need a new store and `mayKeep` is false.
    */
   sendPrevious(mayKeep: boolean): boolean;
   view(): View;
@@ -60,9 +66,9 @@ export interface SerdeOptions<K, V> {
 
 export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The name of the store; its changelog is the topic `APPLICATION-NAME-changelog`. The default name consists of the
-   * stream's first topic and the operator, plus a number for the second and later operators of the same kind. Inserting
-   * an operator before others of its kind renames their stores, and they lose their state.
+   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, it consists of the stream's
+   * first topic and the operator, plus a number if that operator is used more than once. So inserting an operator can
+   * renumber the later stores of the same kind, which then lose their state.
    */
   readonly store?: string;
 }
@@ -77,7 +83,7 @@ export interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   readonly history?: Duration;
 }
 
-/** The same options without their types. */
+/** The options of `HistoryOptions`, without the key and value types. */
 export interface AnyOptions {
   readonly history?: Duration;
   readonly key?: unknown;
@@ -85,7 +91,7 @@ export interface AnyOptions {
   readonly store?: string;
 }
 
-/** The serdes that the options name, and the defaults for the rest. */
+/** Returns the serdes that the `key` and `value` options specify. An omitted option falls back to `usual`. */
 export function chosenSerdes({ key, value }: Pick<AnyOptions, "key" | "value">, usual: Serdes): Serdes {
   return {
     keySerde: key === undefined ? usual.keySerde : serdeOf(key as AnySerde | SerdeName),
@@ -93,7 +99,7 @@ export function chosenSerdes({ key, value }: Pick<AnyOptions, "key" | "value">, 
   };
 }
 
-/** A step for the changes of a table. */
+/** Casts a function that handles table changes to a `Step`. */
 export const changeStep = (
   step: (key: unknown, change: Change<unknown>, timestamp: number, headers: Parameters<Step>[3]) => void,
 ): Step => step as Step;

@@ -1,4 +1,4 @@
-/** Custom code with its own stores and timers, for tasks that no operator covers. */
+/** Processors: custom code with its own stores and timers, for logic that no built-in operator covers. */
 
 import type { Program } from "../graph/program.ts";
 import { innerOf, jsonSerde, textSerde } from "../serdes/serde.ts";
@@ -20,36 +20,47 @@ import { type Duration, msOf } from "./groups/windows.ts";
 export interface ProcessorRecord<K, V> {
   readonly key: K;
   readonly value: V;
-  /** Milliseconds since 1970. */
+  /** The record's timestamp, in Unix milliseconds. */
   readonly timestamp: number;
   readonly headers: readonly Header[];
 }
 
-/** The rows that a processor stores. They survive restarts, as those of tables do. */
+/** A key-value store of a processor. Its rows survive restarts. */
 export interface StateStore<K, V> {
   get(key: K): V | null;
-  /** Null removes the row. */
+  /** Stores a row. A null value removes the row. */
   put(key: K, value: V | null): void;
   delete(key: K): void;
-  /** All rows, in the order of the bytes of their keys. */
+  /** Iterates over all rows, sorted by the bytes of their keys. */
   all(): Iterable<[K, V]>;
   /** The rows from one key to another, both included. */
   range(from: K, to: K): Iterable<[K, V]>;
 }
 
-/** The rows of a processor with their history (KIP-889). A change has the timestamp of the current record. */
+/**
+ * A processor's store that also keeps earlier values of each row (KIP-889). Each change gets the timestamp of the
+ * current record.
+ */
 export interface VersionedStateStore<K, V> extends Pick<StateStore<K, V>, "put" | "delete"> {
-  /** The last value, or the value at `asOfMs`; null for times before the history. */
+  /**
+   * Returns the latest value of `key`, or its value at `asOfMs`. Returns null if `asOfMs` is older than the retained
+   * history.
+   */
   get(key: K, asOfMs?: number): V | null;
 }
 
-/** The rows of a processor that have a key and a time. They expire when they are older than the retention. */
+/**
+ * A processor's store whose rows are identified by a key and a timestamp. Rows expire when they are older than the
+ * retention.
+ */
 export interface WindowStateStore<K, V> {
   get(key: K, timeMs: number): V | null;
-  /** Null removes the row. If the row has already expired, the current record counts as late. */
+  /**
+   * Stores a row; a null value removes it. If `timeMs` is older than the retention, the current record counts as late.
+   */
   put(key: K, timeMs: number, value: V | null): void;
   delete(key: K, timeMs: number): void;
-  /** The rows of a key from one time to another, both included, the oldest first. */
+  /** Returns the rows of `key` from `fromMs` to `toMs` (both inclusive), oldest first. */
   fetch(key: K, fromMs: number, toMs: number): Iterable<[timeMs: number, value: V]>;
   /** The rows of all keys from one time to another, both included. */
   fetchAll(fromMs: number, toMs: number): Iterable<[key: K, timeMs: number, value: V]>;
@@ -57,7 +68,7 @@ export interface WindowStateStore<K, V> {
 
 /** A store that a processor declares. */
 export interface StoreOf<K, V> extends HistoryOptions<K, V> {
-  /** Only carries the types for the compiler: no object has this field. */
+  /** A type-only field that lets the compiler infer the key and value types. It does not exist at run time. */
   readonly types?: readonly [K, V];
 }
 
@@ -67,11 +78,11 @@ export interface VersionedStoreOf<K, V> extends StoreOf<K, V> {
 }
 
 export interface WindowStoreOf<K, V> extends StoreOf<K, V> {
-  /** How long a row stays, counted back from the latest time of all rows. */
+  /** How long rows are kept, measured back from the latest timestamp in the store. */
   readonly retention: Duration;
 }
 
-/** Declares a store for a processor whose rows have a key and a time. */
+/** Declares a window store for a processor. Its rows are identified by a key and a timestamp. */
 export function windowStore<V, K = string>(
   options: StoreOptions<K, V> & { readonly retention: Duration },
 ): WindowStoreOf<K, V> {
@@ -101,28 +112,36 @@ export interface ProcessorContext<K, V, S extends ProcessorStores = Record<never
   /** Passes a record on; the timestamp and headers are by default those of the current record. */
   forward(record: { key: K; value: V; timestamp?: number; headers?: readonly Header[] }): void;
   /**
-   * Calls `act` whenever `every` has passed on a clock; returns a function that cancels the timer. Stream time is the
-   * largest timestamp so far: it does not advance without records.
+   * Calls `act` at intervals of `every`, in stream time or wall-clock time. Returns a function that cancels the timer.
+   * Stream time is the largest record timestamp so far, so it does not advance without records.
    */
   schedule(every: Duration, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   readonly streamTimeMs: number;
   readonly wallMs: number;
-  /** The source of the current record: empty and -1 in timers of the wall clock. */
+  /**
+   * The topic, offset and partition of the current record. In a wall-clock timer, the topic is empty and the offset is
+   * -1.
+   */
   readonly topic: string;
   readonly offset: number;
   readonly partition: number;
 }
 
-/** If `R` is a generator, the type of `Field` in the records that it yields; else `Otherwise`. */
+/**
+ * The type of `Field` in the records that `R` yields, if `R` is a generator. In all other cases, the type `Otherwise`.
+ */
 export type Yielded<R, Field extends string, Otherwise> = [R] extends
   [Generator<{ readonly [Name in Field]: infer T }, unknown, never>] ? T : Otherwise;
 
-/** Called once for each task; returns the function for its records. */
+/** Creates a processor. It is called once for each task, and returns the function that handles the task's records. */
 export type Processor<K, V, K2, V2, S extends ProcessorStores, R = void> = (
   context: ProcessorContext<K2, V2, S>,
 ) => (record: ProcessorRecord<K, V>) => R;
 
-/** As {@link Processor}, but forwarded records have the key of the current record; null in timers. */
+/**
+ * Like {@link Processor}, but a forwarded record always has the key of the current record. In a timer, that key is
+ * null.
+ */
 export type ValueProcessor<K, V, V2, S extends ProcessorStores, R = void> = (
   context: Omit<ProcessorContext<K, V2, S>, "forward"> & {
     forward(record: { value: V2; timestamp?: number; headers?: readonly Header[] }): void;
@@ -135,13 +154,16 @@ export type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
 ) => (record: ProcessorRecord<K, V | null>) => V2 | null;
 
 export interface ProcessorOptions<S extends ProcessorStores> {
-  /** Its stores, each with the topic `APPLICATION-STORE-changelog`. Equal `store()` objects share their rows. */
+  /**
+   * The processor's stores, each with a changelog topic `APPLICATION-STORE-changelog`. Processors that use the same
+   * `store()` object share its rows.
+   */
   readonly stores?: S;
 }
 
 export type DeclaredStores = Readonly<Record<string, TableStore | StoreSpec<TimeStore<unknown, unknown>>>>;
 
-/** The stores of a program by the objects that declare them. */
+/** The stores of each program, keyed by the options object that declared them. */
 const declaredBy = new WeakMap<Program, Map<object, DeclaredStores[string]>>();
 
 export function storesOf({ program, label }: Parts, stores: ProcessorStores): DeclaredStores {

@@ -7,9 +7,9 @@ import { type Partitioner, reading, writing } from "../steps/topics.ts";
 import type { StreamParts } from "./parts.ts";
 
 export interface RepartitionOptions {
-  /** The name that the program has chosen. */
+  /** The name that the user's program gave this topic, if any. */
   readonly name?: string | undefined;
-  /** Without a chosen name: the suffix that follows the name of the stream. */
+  /** The suffix of the default topic name, appended to the stream's label. */
   readonly purpose: string;
   readonly partitions?: number;
   readonly partitioner?: Partitioner | undefined;
@@ -43,7 +43,10 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
   };
 }
 
-/** The stream, repartitioned if its keys have changed. For a join, `keySerde` is that of the other topic. */
+/**
+ * Repartitions the stream if its keys have changed; otherwise returns it as is. For a join, `keySerde` is the key serde
+ * of the other side.
+ */
 export function partitionedByKey(
   former: StreamParts,
   options: Omit<RepartitionOptions, "keySerde" | "valueSerde"> & { readonly keySerde?: AnySerde },

@@ -64,7 +64,7 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
     label: isPattern ? topic.source.replace(/[^\w-]+/g, "") || "pattern" : topic,
     node: program.add([], { source: name, serdes, make: reading({ ...serdes, timestampOf }) }),
     topics: [name],
-    // With several topics, equal keys may be in different partitions.
+    // A pattern may match several topics, so equal keys may be in different partitions and must be repartitioned.
     isRekeyed: isPattern,
     hasSourceKey: true,
     hasSourceValue: true,
@@ -110,7 +110,8 @@ export function table<V, K = string>(
 export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
   const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
   const { store, history } = options;
-  // Stores write rows with the inner serde, if there is one. Their bytes then differ from those in the topic.
+  // The topic's bytes equal the store's bytes only if neither serde has an `inner` serde, because stores write rows
+  // with the inner one.
   const hasSameBytes = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
   return new KTable(tableOf(made, {
     ...(store === undefined ? {} : { store }),
@@ -122,8 +123,8 @@ export function table(topic: string, options: SourceOptions = {}): KTable<unknow
 }
 
 /**
- * A topic as a table of which every instance has a full copy, for joins with records of any partition. It is read from
- * its beginning before the program starts, and then followed independently of the streams.
+ * Reads a topic as a table that is fully copied to every instance, so that records of any partition can join it. The
+ * topic is read from its beginning before the program starts, and then followed independently of the streams.
  */
 export function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,

@@ -38,8 +38,8 @@ export async function rebuildCluster(
   try {
     checkEmpty(context, directory);
     const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
-    // Records the store in the data directory. Otherwise a node that is started with a mistyped URL would use an empty
-    // location as its remote storage.
+    // Records the URL of the remote storage in the data directory. Otherwise a node that is started with a mistyped URL
+    // would use an empty location as its remote storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }
@@ -53,8 +53,8 @@ export async function rebuildCluster(
 }
 
 /**
- * Checks for unreadable manifests at the end of a partition. New records would reuse the offsets of the records in such
- * a manifest, and replace those records.
+ * Throws if a segment at the end of a partition has an unreadable manifest. Otherwise new records would reuse the
+ * offsets of that segment and replace its records.
  */
 function checkEnds({ partitions }: StoredCluster): void {
   for (const { faults, inForce, deletedTo } of partitions) {
@@ -68,7 +68,7 @@ function checkEnds({ partitions }: StoredCluster): void {
   }
 }
 
-/** The directory may only have the files of a new file system. */
+/** Throws unless the directory is missing or empty. `lost+found` and `.lock` are ignored. */
 function checkEmpty({ platform: { disk } }: CliContext, directory: string): void {
   try {
     const found = disk.exists(directory) ? disk.list(directory) : [];
@@ -83,12 +83,12 @@ function checkEmpty({ platform: { disk } }: CliContext, directory: string): void
   }
 }
 
-/** The commands that start the cluster again. */
+/** Returns the instructions and command lines for starting the rebuilt cluster. */
 function nextSteps(
   { from, config, set, directory }: RecoverOptions & { readonly from: string; readonly directory: string },
   { nodeId, others }: { readonly nodeId: number; readonly others: readonly number[] },
 ): string {
-  // Secrets from the command line must not appear in the output.
+  // Repeats the user's --set options, but masks passwords, so that no secret appears in the output.
   const given = set.filter(([name]) => name !== "remote.storage.url").map(([name, value]) =>
     ` --set ${shellWord(`${name}=${definitionIn(brokerTable, name)?.type === "password" ? "..." : value}`)}`
   ).join("");

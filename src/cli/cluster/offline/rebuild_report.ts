@@ -9,7 +9,9 @@ import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
 
 /** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;
-/** The content of these topics is rebuilt, or is useless to another cluster. */
+/**
+ * Internal topics that the report leaves out, because their content is either rebuilt or useless to the new cluster.
+ */
 const RESTORED = new Set(["__consumer_offsets", "__transaction_state"]);
 
 function topicsToTell({ image, schemas }: StoredCluster): TopicImage[] {
@@ -39,8 +41,8 @@ export function describeFound(cluster: StoredCluster, positions: readonly Rebuil
 }
 
 /**
- * Describes the lost data. Records after the last closed segment existed only on the lost disks, like all other data
- * that was never copied.
+ * Describes the lost data: everything that was never uploaded to remote storage, such as the records after the last
+ * closed segment.
  */
 export function describeLost(cluster: StoredCluster, positions: readonly RebuiltPositions[]): string {
   const { unknownFolders, partitions } = cluster;
@@ -90,7 +92,10 @@ function describeSegments({ partitions }: StoredCluster): string {
     );
 }
 
-/** Each partition ends where its own stored data ends, regardless of the other partitions of a transaction. */
+/**
+ * Warns that transactions may be incomplete. Each partition is restored up to the end of its own stored data, so a
+ * transaction may survive in one partition and not in another.
+ */
 function describeTransactions({ image, partitions }: StoredCluster): string {
   const isUsed = image.topics.byName.has("__transaction_state") ||
     partitions.some((one) => one.hasTransactions);

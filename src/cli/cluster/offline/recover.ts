@@ -117,8 +117,8 @@ async function showOrRecover(
 }
 
 /**
- * Checks the lost controllers: the user must name them, there must be enough of them to stop the cluster, and none may
- * respond.
+ * Validates --lost. Each listed node must be a voter, the remaining voters must be too few to elect a leader, and no
+ * listed node may accept a connection.
  */
 async function checkLost(
   { platform: { network } }: CliContext,

@@ -11,7 +11,10 @@ import { inRange } from "../../../protocol/versions.ts";
 import { type ControlRecordType, readControlKey } from "../../../records/control_record.ts";
 import { type Decoded, decodeVersioned } from "./coordinator_record.ts";
 
-/** Records of KRaft begin with a field that is also the version of the layout. */
+/**
+ * The message schemas of KRaft's control records. Each such record begins with a version field, which also selects its
+ * layout.
+ */
 const kraftMessages: Partial<Record<ControlRecordType, Message>> = {
   LeaderChange: control.leaderChangeMessage,
   SnapshotHeader: control.snapshotHeaderRecord,

@@ -19,7 +19,7 @@ export interface Decoded {
   readonly value?: unknown;
 }
 
-/** The declarations of a key and of the value that goes with it. */
+/** The message schemas of one record type: one for its key and one for its value. */
 export type KeyAndValue = readonly [key: Message, value: Message];
 
 /**
@@ -38,7 +38,7 @@ export function decodeCoordinatorRecord(
   if (kind === undefined) throw new DecodeError(`unknown key type ${number}`);
   const [keyMessage, valueMessage] = kind;
   const type = keyMessage.name.replace(/Key$/, "");
-  // A key's prefix is the record type, not a version, so each key has only one layout.
+  // Decodes the key with its only layout. The int16 before the key is the record type, not a version.
   const decodedKey = codecOf(keyMessage, keyMessage.versions.min).decode(reader);
   checkEnd(reader, keyMessage.name);
   if (value === null) return { type, key: decodedKey, value: null };

@@ -17,7 +17,10 @@ const decodingOfTopic: Readonly<Record<string, Decoding>> = {
   __share_group_state: "share",
 };
 
-/** The decoder for the records of `partition`; null for ordinary topics. */
+/**
+ * Returns the decoder that `decoding` selects. With "auto", the topic of `partition` decides. Returns null if the
+ * records are not to be decoded.
+ */
 export async function decoderFor(
   decoding: Decoding,
   partition: TopicPartition | null,

@@ -17,7 +17,7 @@ import {
   type KeyAndValue,
 } from "./coordinator_record.ts";
 
-/** By the record type in the key (KIP-848, KIP-932, KIP-1071). */
+/** The key and value schemas for each record type, which is the first int16 of the key (KIP-848, KIP-932, KIP-1071). */
 const kinds: Readonly<Record<number, KeyAndValue>> = {
   0: [classic.legacyOffsetCommitKey, classic.legacyOffsetCommitValue],
   1: [classic.offsetCommitKey, classic.offsetCommitValue],
@@ -57,7 +57,10 @@ export function decodeOffsetsRecord(key: Uint8Array | null, value: Uint8Array | 
 type Group = classic.GroupMetadataValue;
 type ModernMember = consumer.ConsumerGroupMemberMetadataValue;
 
-/** The broker does not read the bytes that group members exchange, but their format is known. */
+/**
+ * Decodes the subscriptions and assignments of a consumer group's members. They are opaque bytes to the broker, but the
+ * consumer protocol defines their format.
+ */
 function withProtocol(group: Group): unknown {
   if (group.protocolType !== "consumer") return group;
   const members = group.members.map((member) => ({

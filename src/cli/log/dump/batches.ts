@@ -14,7 +14,7 @@ import type { DumpPrinter, Extent } from "./printer.ts";
 
 export interface BatchDumpOptions {
   readonly decoder: Decoder | null;
-  /** Headers only. */
+  /** Whether to print only the batch headers, without the records. */
   readonly batchesOnly: boolean;
   /** The first offset to dump. */
   readonly from: number;
@@ -89,7 +89,10 @@ function extentOf(batch: BatchView): Extent {
   }
 }
 
-/** Records that another program wrote to an internal topic do not count as corruption. */
+/**
+ * Decodes a record, or returns the reason why that failed. A failure does not count as corruption, because another
+ * program may have written the record to the internal topic.
+ */
 function meaningOf({ key, value }: KafkaRecord, decode: Decoder): Decoded | string {
   try {
     return decode(key, value);

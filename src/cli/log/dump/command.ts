@@ -1,4 +1,4 @@
-/** `sluice log dump`: its flags. */
+/** The flags of `sluice log dump`. */
 
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { decodings } from "../decode/decoder.ts";

@@ -13,10 +13,10 @@ import { textEntries } from "../../../log/inspect/text_files.ts";
 import { decodeProducerSnapshot } from "../../../log/producers/producer_snapshot.ts";
 import type { DumpPrinter, EntryFields } from "./printer.ts";
 
-/** The result for a file without batches. */
+/** The dump of a file that contains no record batches, such as an index or a checkpoint. */
 export interface DumpedEntries {
   readonly text: string;
-  /** The problem of the file; null when it is valid. */
+  /** A description of the file's corruption; null if the file is valid. */
   readonly problem: string | null;
   /** A remark that is not an error. */
   readonly note: string | null;

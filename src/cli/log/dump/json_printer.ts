@@ -62,7 +62,7 @@ export class JsonPrinter implements DumpPrinter {
   }
 }
 
-/** In structures, bytes are base64, and integers beyond 2^53-1 are strings. */
+/** A replacer for `JSON.stringify`: writes bytes as base64, and integers beyond 2^53-1 as strings. */
 function plainValue(_name: string, value: unknown): unknown {
   if (value instanceof Uint8Array) return toBase64(value);
   if (typeof value !== "bigint") return value;

@@ -1,23 +1,28 @@
-/** The parts of a dump, for all output formats. */
+/** The interface that each output format of `sluice log dump` implements. */
 
 import type { KnownFile } from "../../../log/inspect/file_kind.ts";
 import type { BatchView } from "../../../records/batch.ts";
 import type { KafkaRecord } from "../../../records/record.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 
-/** Values of an entry by name. */
+/** The fields of one dumped entry, such as an index entry, by name. */
 export type EntryFields = Readonly<Record<string, unknown>>;
 
-/** Which offsets a batch holds, and how many records. */
+/** The base offset and the record count of a batch. */
 export type Extent = Pick<BatchView, "baseOffset" | "recordsCount">;
 
 /** Formats the parts of files as text. Each call returns lines with their line breaks. */
 export interface DumpPrinter {
   file(file: KnownFile, sizeBytes: number): string;
-  /** `extent` is the batch's offset range. It comes from the records if the header does not contain it. */
+  /**
+   * Formats a batch header. `extent` is passed separately, because for old message formats it has to be computed from
+   * the records.
+   */
   batch(batch: BatchView, position: number, extent: Extent): string;
-  /** `decoded` is the decoded record, or the reason why it cannot be decoded; null for ordinary topics. */
+  /**
+   * Formats a record. `decoded` is its decoded content, or the reason why decoding failed; null for ordinary topics.
+   */
   record(record: KafkaRecord, decoded: Decoded | string | null): string;
-  /** An entry of a file that has no batches. `type` names it. */
+  /** Formats one entry of a file without batches, such as an index. `type` is the kind of entry. */
   entry(type: string, fields: EntryFields): string;
 }

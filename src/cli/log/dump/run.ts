@@ -20,7 +20,9 @@ export async function runDump(options: DumpOptions, context: CliContext): Promis
   return dump.isSound ? ExitCode.DONE : ExitCode.FAILED;
 }
 
-/** The kind of file at a path. Throws {@link UsageError} for a file that does not belong to a data directory. */
+/**
+ * Identifies the kind of file from its path. Throws {@link UsageError} if data directories have no such kind of file.
+ */
 function toDump(path: string, { process }: CliContext): KnownFile {
   const file = knownFile(path);
   if (file === null) {
@@ -30,7 +32,8 @@ function toDump(path: string, { process }: CliContext): KnownFile {
     );
   }
   if (file.partition !== null || path.includes("/")) return file;
-  // When the command runs inside a partition's directory, only the shell knows the directory's name.
+  // A bare file name does not show its partition, so the partition is taken from the name of the working directory
+  // ($PWD).
   const partition = knownFile(`${process.env("PWD") ?? "."}/${path}`)?.partition ?? null;
   return { ...file, partition };
 }
@@ -87,7 +90,10 @@ class Dump {
   }
 }
 
-/** `bootstrap.checkpoint` is in no partition's directory. */
+/**
+ * Returns the partition that selects the decoder for a file. Metadata snapshots always count as `__cluster_metadata`,
+ * because `bootstrap.checkpoint` lies outside any partition directory.
+ */
 function decodedAs({ kind, partition }: KnownFile): KnownFile["partition"] {
   return kind === "metadata-snapshot" ? { topic: "__cluster_metadata", partition: 0 } : partition;
 }

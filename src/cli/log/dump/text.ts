@@ -18,13 +18,13 @@ export function shownBytes(bytes: Uint8Array | null): string {
   return `<${bytes.length} bytes ${hex}${bytes.length > SHOWN_BYTES ? "…" : ""}>`;
 }
 
-/** A timestamp in Unix milliseconds; -1 and invalid dates stay numbers. */
+/** Formats a timestamp in Unix milliseconds as an ISO date. Negative and out-of-range values are shown as numbers. */
 export function shownTime(timestampMs: Long): string {
   const date = new Date(Number(timestampMs));
   return timestampMs < 0 || Number.isNaN(date.getTime()) ? String(timestampMs) : date.toISOString();
 }
 
-/** A decoded structure in one line, such as `(group: "g", partitions: [1, 2])`. */
+/** Formats a decoded structure on one line, such as `(group: "g", partitions: [1, 2])`. */
 export function shownValue(value: unknown): string {
   if (value instanceof Uint8Array) return shownBytes(value);
   if (Array.isArray(value)) return `[${value.map(shownValue).join(", ")}]`;
@@ -34,7 +34,7 @@ export function shownValue(value: unknown): string {
   return typeof value === "string" ? JSON.stringify(value) : String(value);
 }
 
-/** `text` as one line of at most `width` characters. */
+/** Returns `text` as one line, truncated to at most `width` characters. */
 export function fitted(text: string, width: number): string {
   const line = visible(text);
   if (line.length <= width) return line;

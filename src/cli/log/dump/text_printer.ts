@@ -46,7 +46,7 @@ export class TextPrinter implements DumpPrinter {
     return `${this.#style.bold(line)}\n${more === "" ? "" : fitted(`   ${more}`, this.#width) + "\n"}`;
   }
 
-  /** The properties that most batches do not have. */
+  /** Lists the optional properties of a batch: control and transactional flags, producer, and delete horizon. */
   #traits(batch: BatchView): string {
     const traits: string[] = [];
     if (batch.isControl) traits.push("control");

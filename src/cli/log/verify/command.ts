@@ -1,4 +1,4 @@
-/** `sluice log verify`: its flags. */
+/** The flags of `sluice log verify`. */
 
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { argument, message, string, toggle } from "../../shared/values/options.ts";

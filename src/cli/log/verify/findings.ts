@@ -10,7 +10,7 @@ import type { VerifyCommandOptions } from "./command.ts";
 
 /** The target of a verification. */
 export interface Verification {
-  /** How many there are. */
+  /** The number of partitions to verify. */
   readonly partitions: number;
   readonly verify: (report: VerifyReport) => Promise<void>;
 }

@@ -60,7 +60,8 @@ function isInUse(disk: Disk, { dataDirectory }: VerifyPlan): boolean {
     disk.lockDirectory(dataDirectory).release();
     return false;
   } catch (error) {
-    // No broker runs on a read-only file system, so no lock is needed.
+    // Only the error "locked" indicates a broker. Locking also fails on a read-only file system, where no broker can
+    // run.
     return error instanceof DiskError && error.code === "locked";
   }
 }

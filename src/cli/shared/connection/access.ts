@@ -16,13 +16,13 @@ import { jaasOfUser, loginOf } from "./login.ts";
 import { type CliContext, sayLine } from "../../context.ts";
 import { readTextFile } from "../terminal/files.ts";
 
-/** The settings of a client. */
+/** The connection settings of a client: network, login and bootstrap addresses. */
 export interface Access {
-  /** Uses TLS where the cluster requires it. */
+  /** The network to connect through, wrapped with TLS if the security protocol requires it. */
   readonly network: Network;
   /** Null when no login is needed. */
   readonly login: ClientLogin | null;
-  /** Whether brokers see a certificate of this client. */
+  /** Whether this client presents a TLS certificate to brokers. */
   readonly hasCertificate: boolean;
   /** The value of `bootstrap.servers`; null when it is not set. */
   readonly bootstrap: readonly string[] | null;
@@ -68,7 +68,10 @@ async function clientConfig(options: AccessOptions, context: CliContext): Promis
   return config;
 }
 
-/** The settings as Kafka's client configs. Single configs override the file, and flags override both. */
+/**
+ * Merges all settings into one map of Kafka client configs. --set overrides the config file, and flags such as --ca
+ * override both.
+ */
 export function clientSettings(options: AccessOptions, context: CliContext): Map<string, string> {
   const { clientConfig: file, set, ca, cert, user } = options;
   const flags: [string, string][] = [];
@@ -82,7 +85,10 @@ export function clientSettings(options: AccessOptions, context: CliContext): Map
   return new Map(all.filter(([name]) => options.isOwnConfig?.(name) !== true));
 }
 
-/** Whether a file contains more certificates than the one for its key. The files of `sluice certificate` do. */
+/**
+ * Whether a PEM file contains a CA certificate in addition to the client's own, as the files from `sluice certificate`
+ * do.
+ */
 function holdsAuthority(path: string, { platform: { disk } }: CliContext): boolean {
   return disk.exists(path) && pemContent(readTextFile(disk, path)).certificates.length > 1;
 }
@@ -95,7 +101,10 @@ function fileSettings(path: string, { platform }: CliContext) {
   }
 }
 
-/** A certificate or an authority implies TLS, and a user name implies a login, so no other flag is needed. */
+/**
+ * Returns `security.protocol`, or infers it if it is not set: a keystore or truststore implies TLS, and credentials
+ * imply SASL.
+ */
 function protocolOf(config: ClientConfig): string {
   if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
   const stores = ["ssl.truststore.location", "ssl.truststore.certificates", "ssl.keystore.location"] as const;

@@ -1,4 +1,4 @@
-/** The connection and login flags that all commands for clusters share. */
+/** The connection and login flags of all commands that connect to a cluster. */
 
 import type { ValuesOf } from "../../command.ts";
 import { message, multiple, option, optional, pair, string } from "../values/options.ts";
@@ -37,6 +37,6 @@ export const accessFlagsOfTopics = {
 
 /** The parsed flags. */
 export type AccessOptions = ValuesOf<typeof accessFlags> & {
-  /** Names the configs that the command uses itself. */
+  /** Returns true for a config that the command handles itself. Such configs are not passed to the client. */
   readonly isOwnConfig?: (name: string) => boolean;
 };

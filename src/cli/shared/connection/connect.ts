@@ -18,7 +18,7 @@ import { outputFlags } from "../terminal/output.ts";
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** A shorter timeout is probably a mistake. */
+/** Below this timeout, a connection error includes a hint that the user probably meant seconds. */
 const SHORT_TIMEOUT_MS = 100;
 const REQUEST_TIMEOUT_MS = 30_000;
 
@@ -50,7 +50,7 @@ export function connectionFlagsWithTimeout(name: `--${string}`) {
 
 /** The flags of commands that print data from a cluster. */
 export const resultFlags = { ...connectionFlags, ...outputFlags };
-/** The access flags for commands whose --config means a topic config. */
+/** The connection flags for commands whose --config means a topic config. */
 export const connectionFlagsOfTopics = { ...placeFlags, ...accessFlagsOfTopics };
 
 export type ConnectionOptions = ValuesOf<typeof connectionFlags>;
@@ -71,7 +71,7 @@ function bootstrapOf(
   }
 }
 
-/** The module that parses these options is loaded only if one of them is set. */
+/** Returns the TLS and login settings. Loads the module that parses them only if one of their options is set. */
 async function accessFor(options: ConnectionOptions, context: CliContext): Promise<Access> {
   const { clientConfig, set, ca, cert, user } = options;
   if (set.length === 0 && [clientConfig, ca, cert, user].every((one) => one === undefined)) {
@@ -89,7 +89,8 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
     if (options.clientConfig && options.clientConfig !== inUse.clientConfig) {
       throw new UsageError("--context and --config cannot be used together; use --set for single configs");
     }
-    // With --bootstrap, the brokers that the context remembers are not used, because they may be different brokers.
+    // With --bootstrap, the broker addresses cached for the context are not used, because they may belong to different
+    // brokers.
     return {
       options: { ...options, clientConfig: inUse.clientConfig },
       inUse: options.bootstrap ? null : inUse,
@@ -116,7 +117,7 @@ async function contextInUse(context: CliContext, chosen?: string) {
   };
 }
 
-/** The client options from the flags, the environment and the current context. Does not connect. */
+/** Builds the client options from the flags, the environment and the current context. Does not connect. */
 export async function clientOf(given: ConnectionOptions, context: CliContext) {
   const { options, inUse } = await withClientConfig(given, context);
   const access = await accessFor(options, context);
@@ -168,8 +169,8 @@ export async function withCluster<T>(
 }
 
 /**
- * Converts an error that means that the command could not connect to one of the cluster's brokers. Returns null for
- * other errors.
+ * Converts a failed connection to one of the cluster's brokers into an `UnreachableError`. Returns null for other
+ * errors.
  */
 function unreachedBroker(error: unknown, { brokers }: Cluster): UnreachableError | null {
   if (!(error instanceof NetworkError)) return null;
@@ -202,7 +203,10 @@ function nobodyThere(
   return [`no broker can be reached at ${places} (${message})`, hint];
 }
 
-/** A user who has chosen a context long ago may expect the cluster on this machine. */
+/**
+ * Returns a hint that names the context in use. The user may have forgotten it, and expect to reach the cluster on this
+ * machine.
+ */
 function contextHint(name: string): string[] {
   return [
     `The context "${name}" is in use: "sluice context use NAME" chooses another, and "sluice context remove ${name}" ` +
@@ -230,7 +234,7 @@ function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
   ];
 }
 
-/** Reports temporary problems on standard error, without repeating the same one. */
+/** Creates a logger that prints warnings and errors on standard error, and skips immediate repetitions. */
 export function personLogger(context: CliContext): Logger {
   let last = "";
   const tell = (message: string, fields: Parameters<Logger["warn"]>[1] = {}) => {

@@ -10,7 +10,10 @@ import type { CliContext } from "../../context.ts";
 const SUFFIX = ".properties";
 const CURRENT = "current";
 
-/** Where the files are: `$XDG_CONFIG_HOME/sluice`, or the same place below the home directory. */
+/**
+ * Returns the directory of the context files: `sluice` in $XDG_CONFIG_HOME, %APPDATA% or ~/.config. Returns null if
+ * none is known.
+ */
 function contextDirectory({ process }: CliContext): string | null {
   const base = process.env("XDG_CONFIG_HOME") || process.env("APPDATA");
   if (base) return `${base}/sluice`;
@@ -61,7 +64,7 @@ export function currentContext(context: CliContext): string | null {
   return decodeUtf8(bytes, 0, bytes.length).trim() || null;
 }
 
-/** Notes which context is in use. */
+/** Saves `name` as the current context. */
 export function useContext(name: string, context: CliContext): void {
   context.process.writeOwnFile(`${contextDirectory(context)}/${CURRENT}`, `${name}\n`);
 }

@@ -15,7 +15,10 @@ import type { AccessOptions } from "./access_flags.ts";
 import type { CliContext } from "../../context.ts";
 import { passwordFromCommand, type PasswordPlace, readPassword } from "./password.ts";
 
-/** The JAAS line of a user. {@link loginOf} asks for a missing password. */
+/**
+ * Builds the `sasl.jaas.config` value for a user. If `password` is omitted, {@link loginOf} reads or prompts for it
+ * later.
+ */
 export function jaasOfUser(user: string, password?: string): string {
   const quoted = (text: string) => `"${text.replace(/["\\]/g, "\\$&")}"`;
   const secret = password === undefined ? "" : ` password=${quoted(password)}`;
@@ -31,8 +34,8 @@ export function placeOfPassword(user: string, { passwordFile }: AccessOptions): 
 }
 
 /**
- * The login for a cluster that requires one. `isEncrypted` when the connection uses TLS. Throws {@link UsageError}
- * when no user is given.
+ * Creates the SASL login from the client config. `isEncrypted` is true if the connection uses TLS. Throws
+ * {@link UsageError} if no credentials are given.
  */
 export async function loginOf(
   config: ClientConfig,
@@ -81,7 +84,7 @@ export async function loginOf(
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 
-/** The JAAS line; a command prompts for a missing password only once. */
+/** Parses `sasl.jaas.config`, and adds the password if it is missing. The user is prompted at most once per command. */
 export async function jaasWithPassword(
   config: ClientConfig,
   options: AccessOptions,

@@ -1,6 +1,6 @@
 /**
- * The addresses of all brokers that a context has seen, so that the cluster is found when the configured brokers are
- * gone.
+ * Caches the broker addresses that were last seen for a context, so that the cluster is still found when its bootstrap
+ * brokers are gone.
  */
 
 import type { Cluster, MetBrokers } from "../../../client/cluster.ts";
@@ -12,7 +12,10 @@ import { contextFile } from "./context_files.ts";
 /** The most addresses to remember. */
 const MAX_BROKERS = 20;
 
-/** The file has one line: the cluster id, and the brokers in the format of --bootstrap. */
+/**
+ * Returns the path of a context's broker cache. The file has one line: the cluster id, and the brokers in the format of
+ * --bootstrap.
+ */
 function fileOf(name: string, context: CliContext): string {
   return contextFile(name, context).replace(/\.properties$/, ".brokers");
 }
@@ -45,7 +48,7 @@ export function rememberBrokers(name: string, { clusterId, brokers }: Cluster, c
   }
 }
 
-/** Forgets the brokers, because the context now names another cluster or was removed. */
+/** Deletes the cached broker addresses of a context. Called when the context is redefined or removed. */
 export function forgetBrokers(name: string, context: CliContext): void {
   const { disk } = context.platform;
   const path = fileOf(name, context);

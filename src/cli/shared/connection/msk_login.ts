@@ -15,9 +15,9 @@ import { CredentialFinder } from "../../../tier/s3/credentials.ts";
 import { encodeQuery, presignedUrl, type SigningOptions } from "../../../tier/s3/signature.ts";
 import type { CliContext } from "../../context.ts";
 
-/** The longest lifetime that MSK accepts. */
+/** The lifetime of a login token: the longest that MSK accepts. */
 const LIFETIME_SECONDS = 900;
-/** The region in the name of a broker. */
+/** Extracts the AWS region from the host name of an MSK broker. */
 const BROKER_NAME = /\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.com(?:\.cn)?$/i;
 
 export function mskToken(options: SigningOptions): string {
@@ -27,7 +27,10 @@ export function mskToken(options: SigningOptions): string {
   return token.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
-/** Credentials come from the sources of AWS's tools. Throws {@link UsageError} for unsupported JAAS options. */
+/**
+ * Creates the IAM login for MSK. It finds credentials in the same places as the AWS tools do. Throws {@link UsageError}
+ * for unsupported JAAS options.
+ */
 export function mskLogin(config: ClientConfig, { platform, process }: CliContext): ClientLogin {
   const { aws } = platform;
   if (aws === undefined) throw new UsageError("MSK IAM login is not supported on this platform");
@@ -49,8 +52,8 @@ export function mskLogin(config: ClientConfig, { platform, process }: CliContext
 }
 
 /**
- * The profile that the JAAS line names. Other JAAS options are not silently ignored, because they would select another
- * identity.
+ * Returns the AWS profile that `sasl.jaas.config` names. Throws for any other JAAS option, because ignoring it could
+ * log in with the wrong identity.
  */
 function profileOf(config: ClientConfig): string | undefined {
   const jaas = config.get("sasl.jaas.config");

@@ -24,7 +24,10 @@ export function hasPassword({ file, variable }: PasswordPlace, { process }: CliC
   return file !== undefined || Boolean(process.env(variable));
 }
 
-/** Throws {@link UsageError} if there is no password and no terminal on which to prompt for it. */
+/**
+ * Reads the password from its file, its environment variable or a prompt. Throws {@link UsageError} if none is given
+ * and there is no terminal for a prompt.
+ */
 export async function readPassword(place: PasswordPlace, context: CliContext): Promise<string> {
   const { process } = context;
   const password = place.file !== undefined
@@ -108,7 +111,7 @@ async function readKeys(stdin: InputStream): Promise<string> {
     const [code] = key as unknown as [number];
     if (code === 10 || code === 13 || code === CTRL_D) break;
     if (code === CTRL_C) throw new CommandError("interrupted", ExitCode.FAILED);
-    // A multi-byte character is deleted as a whole.
+    // Backspace removes the whole last character, even if it has several bytes.
     if (BACKSPACES.has(code)) {
       typed = [...new TextDecoder().decode(new Uint8Array(typed))].slice(0, -1)
         .flatMap((sign) => [...new TextEncoder().encode(sign)]);

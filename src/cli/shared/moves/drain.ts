@@ -16,15 +16,15 @@ import { moveFlags } from "./flags.ts";
 import { checkBrokers, movePartitions, waitForMoves } from "./move_partitions.ts";
 import { type Move, movesOfPlan } from "./moves.ts";
 
-/** How a broker is emptied. */
+/** The options for moving all replicas off a broker. */
 export interface DrainOptions extends ValuesOf<typeof drainFlags> {
-  /** A stopped broker cannot be cordoned. */
+  /** Whether the broker is down. It is then not cordoned, because only a running broker can be. */
   readonly isDown?: boolean;
   /** Partitions, as `topic-partition`, that cannot be moved because no replica is available. */
   readonly givenUp?: ReadonlySet<string>;
 }
 
-/** The moves that empty a broker. Throws with advice when that is impossible. */
+/** Plans the moves that take all replicas off a broker. Throws an error with advice if that is impossible. */
 export function drainMoves(facts: BalanceFacts, options: Omit<DrainOptions, "throttle">): Move[] {
   checkBrokers([options.node], new Set(facts.brokers.map((one) => one.id)));
   const { moves, obstacle } = drainPlan(facts, options.node, options);
@@ -42,19 +42,24 @@ export async function setCordon(cluster: Cluster, node: number, isCordoned: bool
   mustSucceed(`${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
 }
 
-/** The moves away from a broker that are already in progress. Until they end, the broker may have the only copy. */
+/**
+ * Returns the running reassignments that move a replica off the broker. Until they finish, the broker may still have
+ * the only copy.
+ */
 async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): Promise<TopicPartition[]> {
   return (await listReassignments(cluster))
     .filter((move) => move.removing.includes(node) && !givenUp?.has(keyOf(move)));
 }
 
 /**
- * Each round moves away the replicas that arrived during the previous round. If replicas still arrive after this many
- * rounds, something else is moving them.
+ * Upper limit of rounds in a drain. Each round moves the replicas that arrived on the broker during the previous round.
+ * If replicas still arrive after the last round, something else is assigning them.
  */
 const MAX_ROUNDS = 10;
 
-/** Empties a broker that gets no new replicas, and waits until it is empty. Resolves with the exit code. */
+/**
+ * Cordons a broker, moves all its replicas to other brokers, and waits until it is empty. Resolves with the exit code.
+ */
 export async function drain(cluster: Cluster, options: DrainOptions, context: CliContext): Promise<number> {
   if (options.isDown !== true) await setCordon(cluster, options.node, true);
   for (let round = 0; round < MAX_ROUNDS; round++) {

@@ -4,7 +4,7 @@ import { parseSize } from "../../../config/units.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { message, option, optional, toggle, valueOf } from "../values/options.ts";
 
-/** `50MiB`, `1GB`, or plain bytes, per second. */
+/** Parses a rate in bytes per second: `50MiB`, `1GB`, or a plain number. */
 export function parseRate(text: string): number {
   const bytes = /^\d{1,15}$/.test(text) ? Number(text) : parseSize(text.replace(/\/s$/, ""));
   if (bytes !== null && bytes > 0) return bytes;

@@ -60,7 +60,7 @@ function check(action: string, outcomes: readonly Outcome[]): void {
   for (const outcome of outcomes) mustSucceed(`${action} on "${outcome.name}"`, outcome);
 }
 
-/** Waits until these moves, or all, are finished, then removes the throttle. */
+/** Waits until the partitions in `places` have moved, or all partitions if it is null. Then removes the throttle. */
 export function waitForMoves(
   cluster: Cluster,
   places: readonly TopicPartition[] | null,
@@ -85,7 +85,7 @@ export function waitForMoves(
   }, context);
 }
 
-/** Removes the throttle once no moves are in progress. */
+/** Removes the throttle, unless a reassignment is still in progress. */
 export async function endThrottle(cluster: Cluster): Promise<void> {
   if ((await listReassignments(cluster)).length > 0) return;
   const throttled = await throttledTopics(cluster);

@@ -23,7 +23,7 @@ export interface Move extends ReplicasWanted {
   readonly bytes: number | null;
 }
 
-/** `TOPIC:PARTITION`, or `TOPIC:PARTITION=ID,ID,...` with the target replicas. */
+/** Parses `TOPIC:PARTITION`, or `TOPIC:PARTITION=ID,ID,...` with the target replicas. */
 export function parseReplicasWanted(text: string): ReplicasWanted {
   const match = /^([^:=\s]+):(\d{1,9})(?:=(\d+(?:,\d+)*))?$/.exec(text);
   if (match === null) {
@@ -45,7 +45,7 @@ export interface PlannedReplicas extends ReplicasWanted {
   readonly directories: readonly DirectoryWanted[];
 }
 
-/** The value in a plan for any directory. */
+/** The `log_dirs` value in a plan that lets the broker choose the directory. */
 const ANY_DIRECTORY = "any";
 
 /** Reads a plan in the format of kafka-reassign-partitions. */
@@ -114,7 +114,10 @@ export function movesTo(
   return movesOfPlan(moves);
 }
 
-/** The moves of a plan. */
+/**
+ * Converts the planner's `PartitionMove`s to `Move`s, which also list the added and removed replicas and the bytes to
+ * copy.
+ */
 export function movesOfPlan(plan: readonly PartitionMove[]): Move[] {
   return plan.map((one) => {
     const adding = addedReplicas(one);
@@ -149,12 +152,12 @@ export async function printMoves(moves: readonly Move[], context: CliContext): P
   });
 }
 
-/** Shows the user what a plan would do. */
+/** Prints the summary of a plan, and says that nothing was changed. */
 export async function tellPlan(moves: readonly Move[], context: CliContext): Promise<void> {
   await tell(context, "", `${summaryOfMoves(moves)}. Nothing was changed; run without --plan to apply.`);
 }
 
-/** "12 partitions, 1.2 GiB to copy". */
+/** Summarizes moves in one line, such as "12 partitions, 1.2 GiB to copy". */
 export function summaryOfMoves(moves: readonly Move[]): string {
   const bytes = moves.reduce((sum, one) => sum + (one.bytes ?? 0), 0);
   return `${counted(moves.length, "partition")}, ${humanBytes(bytes)} to copy`;

@@ -1,4 +1,7 @@
-/** Prints the state of a cluster. A terminal gets sections. A pipe gets lines that each begin with their subject. */
+/**
+ * Prints the state of a cluster: as tables on a terminal, and in a pipe as lines that each begin with their type, such
+ * as "broker".
+ */
 
 import type {
   BrokerOverview,
@@ -39,7 +42,7 @@ export async function printOverview(overview: ClusterOverview, context: CliConte
 
 const NO_CONTROLLER = "no controller responds: changes are not possible, and this output may be out of date";
 
-/** Facts that are unknown, and directories that are lost. */
+/** Lists problems as text: controllers or brokers that do not respond, and offline directories. */
 function problemsOf({ quorum, brokers }: ClusterOverview): string[] {
   return [
     ...quorum === null ? [NO_CONTROLLER] : [],

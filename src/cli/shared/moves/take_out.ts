@@ -54,8 +54,8 @@ export async function takeOut(
       "Run the command again.",
     ]);
   }
-  // BROKER_ID_NOT_REGISTERED is not a failure. Kafka unregisters only brokers, or an earlier request may have removed
-  // the node and lost its response.
+  // BROKER_ID_NOT_REGISTERED is not a failure. Kafka returns it for a node that is only a controller. It also occurs if
+  // an earlier request removed the node and its response was lost.
   const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!isGone) mustSucceed(`remove node ${node}`, removed);
   const hint = `It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`;
@@ -67,7 +67,10 @@ export async function takeOut(
   return ExitCode.DONE;
 }
 
-/** Moves all replicas away. From a stopped broker, only replicas with copies elsewhere can be restored. */
+/**
+ * Moves all replicas off the broker. If the broker is down, partitions without an in-sync copy elsewhere are lost,
+ * which requires --yes.
+ */
 async function empty(
   cluster: Cluster,
   options: Parameters<typeof takeOut>[1],
@@ -80,7 +83,7 @@ async function empty(
   return await drain(cluster, { ...options, isDown, givenUp: new Set(lost) }, context);
 }
 
-/** Partitions for which no other broker has all acknowledged records. */
+/** Returns the partitions of `node` that have no in-sync replica on another broker. */
 async function onlyOn(cluster: Cluster, node: number): Promise<string[]> {
   const topics = await listTopics(cluster);
   return topics.flatMap(({ name, partitions }) =>

@@ -9,17 +9,20 @@ import { showProgress } from "../terminal/progress.ts";
 const POLL_INTERVAL_MS = 500;
 
 export interface Moving {
-  /** The name of the moved items: "partition". */
+  /** The noun for the moved items in messages, such as "partition". */
   readonly what: string;
-  /** The number of items that are still moving, and their progress. */
+  /** Fetches the number of items that are still moving, and a text that describes their progress. */
   look(): Promise<{ readonly count: number; readonly progress: string }>;
-  /** Removes the throttle. */
+  /** Called when all moves have finished, to remove the throttle. */
   finish(): Promise<void>;
-  /** The last lines for a user who stops waiting. */
+  /** Advice to print if the user stops waiting with Ctrl-C. */
   readonly hint?: string;
 }
 
-/** Ctrl-C ends the waiting; the moves continue. Resolves with the exit code. */
+/**
+ * Waits until the moves finish, and shows their progress. Ctrl-C stops only the waiting, not the moves. Resolves with
+ * the exit code.
+ */
 export async function waitForEnd(
   { what, look, finish, hint = "" }: Moving,
   context: CliContext,

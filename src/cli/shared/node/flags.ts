@@ -99,7 +99,7 @@ export const brokerFlags = {
   })),
 };
 
-/** The options of `sluice broker`; the config table has the defaults. */
+/** The options of `sluice broker`. Their defaults are defined in the table of broker configs. */
 export type BrokerOptions = ValuesOf<typeof brokerFlags>;
 /** The options of a node; `sluice controller` has fewer than `sluice broker`. */
 export type NodeOptions = ValuesOf<typeof nodeFlags> & Partial<BrokerOptions>;

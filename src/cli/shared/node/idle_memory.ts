@@ -30,7 +30,7 @@ export function releaseCodeWhileIdle(
     beforeMs = nowMs;
     usedBeforeMs = nowUsedMs;
     if (isIdle) {
-      // The preparation takes some milliseconds, so it waits until the process is idle.
+      // Prepares the code release only when the process is first idle, because the preparation takes some milliseconds.
       release ??= process.codeRelease?.() ?? null;
       release?.();
     }

@@ -1,17 +1,17 @@
 /**
- * A child process of another Sluice process, its keeper. It ignores Ctrl-C and a closed terminal, and stops when the
- * keeper ends. It takes no configs from the keeper's environment variables.
+ * Wraps a process that another Sluice process has started and supervises. The child ignores Ctrl-C and a closed
+ * terminal, and stops when its parent exits. It takes no configs from the parent's environment variables.
  */
 
 import type { Process, Signal } from "../../../platform/process.ts";
 
 export class KeptProcess {
-  /** The environment of the process. */
+  /** The wrapped `Process` that the child's code uses. Its only signal is the request to stop. */
   readonly process: Process;
   readonly #handlers = new Set<() => void>();
   #isAsked = false;
 
-  /** `variable` is the environment variable with the keeper's settings for this process. */
+  /** `variable` names the environment variable in which the parent process passes the settings for this process. */
   constructor(process: Process, variable: string) {
     const { [variable]: _, ...environment } = process.environment();
     const onSignal = (signal: Signal, handler: () => void) =>
@@ -22,7 +22,10 @@ export class KeptProcess {
     process.onSignal("SIGTERM", () => this.stop());
   }
 
-  /** Asks the process to stop. A service manager and the keeper may both do so; only the first request counts. */
+  /**
+   * Asks the process to stop. Both a service manager and the parent process may ask; only the first request has an
+   * effect.
+   */
   stop(): void {
     if (this.#isAsked) return;
     this.#isAsked = true;

@@ -4,16 +4,16 @@ import { VERSION } from "../../../core/version.ts";
 import type { Address } from "../../../platform/network/network.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
 
-/** The content of the line. */
+/** The content of the line that a node prints when it is ready. */
 export interface Ready {
   readonly nodeId: number;
   readonly clusterId: string;
   readonly roles: readonly string[];
-  /** The real addresses by listener name; empty without the broker role. */
+  /** The bound addresses, by listener name; empty for a node without the broker role. */
   readonly listeners: Readonly<Record<string, Address>>;
   /** Where other nodes reach the controller; null without the controller role. */
   readonly controller: Address | null;
-  /** The address of health, metrics, REST and dashboard; null when they are off. */
+  /** The HTTP address for health checks, metrics, REST and the dashboard; null if HTTP is off. */
   readonly http: Address | null;
   readonly dataDir: string;
   /** From the start of the program to being ready, in milliseconds. */
@@ -25,12 +25,12 @@ export interface Ready {
   readonly nodes?: readonly number[];
 }
 
-/** Parses a line in JSON; null for other lines. */
+/** Parses a node's ready line in JSON format. Returns null for any other line. */
 export function readyIn(line: string): Ready | null {
   return line.startsWith('{"event":"ready"') ? JSON.parse(line) as Ready : null;
 }
 
-/** `isHttpSecure`: whether HTTP is served with TLS. */
+/** Formats the line that reports that a node is ready. `isHttpSecure` is true if HTTP is served with TLS. */
 export function readyLine(
   ready: Ready,
   { format, isHttpSecure = false }: { readonly format: "text" | "json"; readonly isHttpSecure?: boolean },

@@ -19,19 +19,19 @@ import { withSettings } from "./cores/member_settings.ts";
 /** The dependencies of a node beside its config. */
 export interface Run {
   readonly logger: Logger;
-  /** Where the data is. */
+  /** The node's data directories. */
   readonly directories: readonly string[];
-  /** Resolves with the first signal to stop. */
+  /** Resolves with the name of the first signal that asks the node to stop. */
   readonly stopped: Promise<string>;
   /** Stops the node as a signal does. */
   stop(signal: string): void;
-  /** Functions to call before an immediate exit, in reverse order. */
+  /** Cleanup functions that run in reverse order when the process exits, even on an immediate exit. */
   readonly lastSteps: (() => void)[];
-  /** Null unless another process supervises this process, together with others on the same machine. */
+  /** The link to the parent process if this is one of several supervised brokers on a machine; otherwise null. */
   readonly kept: KeptBroker | null;
   /** Throws for a deployed program that this node must not run. */
   readonly checkProgram?: (program: Program) => void;
-  /** The changes of `--apply`. */
+  /** Plans the changes of the cluster file that `--apply` names. */
   readonly clusterFile?: Planner;
 }
 
@@ -99,13 +99,16 @@ function takeSteps(steps: (() => void)[]): void {
   for (let step = steps.pop(); step !== undefined; step = steps.pop()) step();
 }
 
-/** Where the data goes: for an ephemeral node, a new directory. */
+/**
+ * For an ephemeral node, creates a temporary data directory and returns a config that uses it. Otherwise returns
+ * `config` unchanged.
+ */
 function dataPlace(config: BrokerConfig, { platform }: CliContext): BrokerConfig {
   if (!config.get("ephemeral")) return config;
   return withDataIn(makeEphemeralDirectory(platform.disk), config);
 }
 
-/** The same config with its data in another directory. */
+/** Returns a copy of `config` whose data directory is `directory`. */
 function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
   return withSettings(config, { "log.dirs": directory, "metadata.log.dir": null });
 }
@@ -116,7 +119,10 @@ function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
  */
 const SAME_SIGNAL_MS = 250;
 
-/** The first signal stops the node gracefully; the second ends the process at once. */
+/**
+ * Installs the handlers for stop signals. The first signal stops the node gracefully; a second signal exits
+ * immediately.
+ */
 export function stopRequests(
   { process, platform: { clock } }: CliContext,
   logger: Logger,

@@ -10,7 +10,7 @@ import { releaseCodeWhileIdle } from "./idle_memory.ts";
 import { readyLine } from "./ready.ts";
 import type { Run } from "./run.ts";
 
-/** How long a start may still take after a signal to stop, in milliseconds. */
+/** How long the startup may continue after a stop signal, in milliseconds. */
 const START_GRACE_MS = 3_000;
 
 /** Starts a node, reports when it is ready, and stops it on a signal. */
@@ -49,7 +49,7 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
     startupMs,
   };
   const format = kept === null ? config.get("logging.format") : "json";
-  // The parent process may have closed the output; the broker continues.
+  // Ignores a write error, so that the broker keeps running if the parent process has closed standard output.
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   process.tellReady();
   const endRelease = releaseCodeWhileIdle(process, platform);

@@ -6,7 +6,7 @@ import { formatAddress } from "../../../platform/network/address.ts";
 import type { CliContext } from "../../context.ts";
 import type { NodeOptions } from "./flags.ts";
 
-/** The settings that the flags stand for, under Kafka's names. */
+/** Converts the flags to broker configs with Kafka's names. */
 function flagSettings(options: NodeOptions): (readonly [string, string])[] {
   const settings = [...options.set];
   const add = (name: string, value: string | number | undefined) => {
@@ -43,7 +43,7 @@ function protocolOf({ tls, users }: Pick<NodeOptions, "tls" | "users">): string 
   return tls === undefined ? "SASL_PLAINTEXT" : "SASL_SSL";
 }
 
-/** Requires a login from clients, other nodes and users of HTTP. */
+/** Returns the configs for --users, which require a login from clients, other nodes and HTTP users. */
 function loginSettings(options: NodeOptions, file: string): [string, string][] {
   const protocol = protocolOf(options);
   const settings: [string, string][] = [["cluster.first.users.file", file], ["http.login", "true"]];
@@ -53,7 +53,8 @@ function loginSettings(options: NodeOptions, file: string): [string, string][] {
       "CONTROLLER:SASL_PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
     ]);
   } else {
-    // A client with a password needs no certificate. Controllers still present their certificates.
+    // Does not require client certificates on the SASL and HTTP listeners, where users log in with a password. The
+    // controller listener still requires them.
     for (const listener of ["sasl_ssl", "http"]) {
       settings.push([`listener.name.${listener}.ssl.client.auth`, "none"]);
     }
@@ -64,13 +65,16 @@ function loginSettings(options: NodeOptions, file: string): [string, string][] {
   return settings;
 }
 
-/** TLS for all connections of a node, from one file; explicit configs take precedence. */
+/**
+ * Returns the configs for --tls, which enable TLS on all connections of a node with one PEM file. Explicit configs take
+ * precedence.
+ */
 function tlsSettings({ config, listen, http }: NodeOptions, file: string): [string, string][] {
   const settings: [string, string][] = [
     ["ssl.keystore.location", file],
     ["ssl.truststore.location", file],
     ["ssl.client.auth", "required"],
-    // Enables TLS for HTTP unless it listens only on this machine, where browsers need no certificate.
+    // Enables TLS for HTTP, unless HTTP listens only on loopback.
     ["http.tls", String(http !== undefined && !/^(127\.|localhost:|\[::1\]|off$)/i.test(http))],
     ["listener.security.protocol.map", "CONTROLLER:SSL,SSL:SSL,SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT"],
   ];

@@ -1,4 +1,7 @@
-/** Runs the programs that are deployed to the cluster of a broker, each as a process of this executable. */
+/**
+ * Runs the stream programs that are deployed to the cluster. The broker starts each one as a child process of the
+ * Sluice executable.
+ */
 
 import { join } from "node:path";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
@@ -23,7 +26,10 @@ const OUTPUT_GRACE_MS = 1_000;
 /** The longest delay of a timer, in milliseconds. */
 const MAX_DELAY_MS = 2_147_483_647;
 
-/** Runs the programs until the host is stopped. They reach the brokers of this machine by `routes`. */
+/**
+ * Starts the deployed programs, and keeps them running until the returned host is stopped. `routes` tells them how to
+ * reach the brokers of this machine.
+ */
 export function startPrograms(
   node: Node,
   { config, routes, check }: {

@@ -1,6 +1,6 @@
 /**
- * A deployed program's side of its link to the supervising broker. The program receives limits, and reports its
- * activity.
+ * A deployed program's side of the link to the broker that supervises it. The program receives its resource limits, and
+ * reports its activity.
  */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
@@ -10,20 +10,23 @@ import type { Process } from "../../../platform/process.ts";
 import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
 import { KeptProcess } from "../node/kept_process.ts";
 
-/** `routes` is missing if the broker is an older release whose executable was replaced while it was running. */
+/**
+ * The limits and routes that the broker passes to a program. `routes` is missing if the broker still runs an older
+ * release, because its executable was replaced without a restart.
+ */
 type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
 
 /** The environment variable with the {@link WatchLimits} of a program, and its routes to the brokers of its machine. */
 export const LIMITS_VARIABLE = "SLUICE_STREAM_LIMITS";
 
 export class KeptProgram {
-  /** Its environment. */
+  /** The program's own process, wrapped so that the broker controls when it stops. */
   readonly process: Process;
   readonly routes: readonly LocalRoute[];
-  /** How much memory its stores may take, in bytes. */
+  /** How much memory the program's state stores may use, in bytes. */
   readonly stateBytes: number;
 
-  /** Null for a program that a user runs. */
+  /** Returns the `KeptProgram` of this process if a broker started it; null if a user did. */
   static in(process: Process): KeptProgram | null {
     const limits = process.env(LIMITS_VARIABLE);
     return limits === undefined ? null : new KeptProgram(process, JSON.parse(limits) as Place);

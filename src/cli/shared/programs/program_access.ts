@@ -22,7 +22,7 @@ import { parsePrincipal } from "../../../security/delegation_tokens.ts";
 import { toBase64 } from "../../../security/sasl/scram/scram_messages.ts";
 import type { CliContext } from "../../context.ts";
 
-/** The environment of a program's process. */
+/** The settings with which a deployed program connects to the cluster. */
 export interface Access {
   readonly bootstrap: string;
   /** Kafka's client configs. */
@@ -44,14 +44,14 @@ const TRUST = [
   "ssl.endpoint.identification.algorithm",
 ] as const;
 
-/** The fraction of a token's lifetime after which a program gets the next token. */
+/** A program gets a new delegation token after this fraction of the current token's lifetime. */
 const RENEWED_AFTER = 0.8;
 
 export class ProgramAccess {
   readonly #node: Node;
   readonly #config: BrokerConfig;
   readonly #context: CliContext;
-  /** By principal. */
+  /** The cached delegation tokens, by principal. */
   readonly #tokens = new Map<string, Token>();
 
   constructor(node: Node, config: BrokerConfig, context: CliContext) {
@@ -60,7 +60,10 @@ export class ProgramAccess {
     this.#context = context;
   }
 
-  /** Throws {@link UsageError} when there is no way to connect as `deployedBy`. */
+  /**
+   * Returns the connection settings for a program that runs as the user `deployedBy`. Throws {@link UsageError} if it
+   * cannot connect as that user.
+   */
   async of(deployedBy: string | null): Promise<Access> {
     const listener = this.#listener();
     const { name, protocol } = listener;
@@ -84,7 +87,10 @@ export class ProgramAccess {
     return { bootstrap: formatAddress(endpoint), settings, renewMs };
   }
 
-  /** The inter-broker listener, unless permissions require another listener on which clients log in. */
+  /**
+   * Chooses the listener for programs: normally the inter-broker listener. With an authorizer, programs must log in, so
+   * a SASL listener is chosen.
+   */
   #listener(): ConfiguredListener {
     const listeners = configuredListeners(this.#config, "broker");
     const usual = listeners.find(({ name }) => name === interBrokerListener(this.#config))!;

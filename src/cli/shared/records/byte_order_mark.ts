@@ -7,8 +7,8 @@ import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
 import type { ByteSource } from "./lines.ts";
 
 /**
- * Returns the text as UTF-8 without a byte order mark. Text that has no mark is unchanged, except for UTF-16 JSON. That
- * is recognised by its zero bytes, which JSON otherwise never has.
+ * Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is unchanged, except for JSON
+ * in UTF-16, which is detected by its zero bytes.
  */
 export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {
   let current: ByteSource | null = null;
@@ -34,7 +34,10 @@ export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSo
   };
 }
 
-/** Converts the stream, beginning with `begun`. A character may be split between two reads. */
+/**
+ * Converts a UTF-16 stream to UTF-8. `begun` holds the bytes that were already read. A character may be split between
+ * two reads.
+ */
 function fromUtf16(source: ByteSource, encoding: "utf-16le" | "utf-16be", begun: Uint8Array): ByteSource {
   const decoder = new TextDecoder(encoding, { ignoreBOM: true });
   let pending: Uint8Array | null = begun;

@@ -11,7 +11,7 @@ import { visible } from "../../../core/text/visible.ts";
 import type { ReadableRecord } from "../../../registry/reading/readable_records.ts";
 import { parseEscapes } from "../values/escapes.ts";
 
-/** A record and where it came from. */
+/** The topic and partition of a record. */
 export interface Place {
   readonly topic: string;
   readonly partition: number;
@@ -25,7 +25,7 @@ export interface FormatOptions {
   readonly format: string;
   /** The text for a null key or value. */
   readonly nullMarker: string;
-  /** Whether the format `json` embeds values that are JSON. */
+  /** Whether the `json` format prints values that contain JSON as JSON, instead of as strings. */
   readonly jsonValues?: boolean;
 }
 
@@ -85,7 +85,10 @@ function templateParts(template: string, nullMarker: Uint8Array): RecordPrinter[
   return joined(parts, template, nullMarker);
 }
 
-/** The most common template, a value on each line, without a loop. */
+/**
+ * Replaces the printers of the most common template, `%v`, by a single faster printer. Returns `parts` unchanged for
+ * other templates.
+ */
 function joined(parts: RecordPrinter[], template: string, nullMarker: Uint8Array): RecordPrinter[] {
   if (template !== "%v") return parts;
   return [(output, record) => {
@@ -94,7 +97,7 @@ function joined(parts: RecordPrinter[], template: string, nullMarker: Uint8Array
   }];
 }
 
-/** `%v{hex}`, `%v{base64}` and their equivalents for keys; undefined for everything else. */
+/** Returns the printer for `%v{hex}`, `%v{base64}`, `%k{hex}` or `%k{base64}`; undefined for any other placeholder. */
 function encodedBytes(name: string, encoding: string, nullMarker: Uint8Array): RecordPrinter | undefined {
   const encode = encoding === "hex" ? toHex : encoding === "base64" ? toBase64 : undefined;
   if (encode === undefined || (name !== "v" && name !== "k")) return undefined;
@@ -136,8 +139,8 @@ function jsonPrinter(show: ShowBytes): RecordPrinter {
 }
 
 /**
- * JSON strings and null are not embedded, but stay text. Otherwise `produce` would read them back as different bytes,
- * or as a tombstone.
+ * Embeds a value as JSON if it is an object, array, number or boolean. JSON strings and `null` stay text, because
+ * `produce` would read them back as different bytes or as a tombstone.
  */
 function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const fields = jsonBytes(name, bytes);

@@ -7,8 +7,8 @@ import { valueOf } from "../values/options.ts";
 import { parsePosition, positionOf, type RelativePosition } from "../values/position.ts";
 
 /**
- * Format names of other commands and tools. Any word that is not listed counts as a template without fields, and is
- * printed for each record.
+ * Format names of other tools, which are rejected with an error. Otherwise they would count as a template, and the word
+ * itself would be printed for each record.
  */
 const OTHER_FORMATS = /^(avro|csv|protobuf|table|tsv|xml|ya?ml)$/i;
 
@@ -19,7 +19,7 @@ function parseFormat(text: string): string {
 
 export const template = valueOf("TEMPLATE", parseFormat);
 
-/** The option that one `-o` abbreviates, with its value. */
+/** The meaning of one `-o` argument: a value for --from, --until or --format. */
 export interface Short {
   readonly from?: RelativePosition;
   readonly until?: RelativePosition;
@@ -30,7 +30,8 @@ function parseShort(text: string): Short {
   if (text.startsWith("e@")) return { until: parsePosition(text.slice(1)) };
   const from = positionOf(text);
   if (from !== null) return { from };
-  // Other plain words are not accepted as a format. A mistyped position would otherwise be printed for each record.
+  // Rejects a plain word other than json or raw. It is probably a mistyped position, and as a template it would be
+  // printed for each record.
   if (!/^[a-z]{2,}$/i.test(text) || text === "json" || text === "raw") return { format: text };
   throw new UsageError(
     `invalid format or position "${text}"; expected json, raw, a template such as %k=%v, start, end, an ` +

@@ -16,10 +16,13 @@ import {
 
 /** How much of the input is sampled to detect its form. */
 const SAMPLE_BYTES = 4_096;
-/** An array, or an object that continues in the next line. */
+/** Matches input that is not one object per line: an array, or an object that continues on the next line. */
 const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n]+[ \t]*")/;
 
-/** Prefers splitting by lines, because an invalid line does not affect the next line. */
+/**
+ * Splits JSON input into the texts of its objects. Splits by lines if the start of the input allows it, because an
+ * invalid line then does not affect the following lines.
+ */
 export function jsonLines(input: ByteSource, maxBytes: number): Lines {
   const source = withoutMark(input, { isJson: true });
   let lines: Lines | null = null;
@@ -82,7 +85,7 @@ class Splitter {
     this.#maxBytes = maxBytes;
   }
 
-  /** The values that end in this chunk. */
+  /** Scans the next chunk, and returns the values that end in it. */
   split(chunk: Uint8Array): Line[] {
     const found: Line[] = [];
     for (const byte of chunk) {

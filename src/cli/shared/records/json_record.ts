@@ -16,7 +16,7 @@ type Headers = NonNullable<ProducerRecord["headers"]>;
 /** A key or value that a schema still has to encode. */
 export class JsonPart {
   readonly json: string;
-  /** The JSON to try when the first does not fit. */
+  /** An alternative JSON text to try if `json` does not match the schema; null if there is none. */
   readonly otherwise: string | null;
 
   constructor(json: string, otherwise: string | null = null) {
@@ -25,7 +25,7 @@ export class JsonPart {
   }
 }
 
-/** A record whose key and value may still be JSON. */
+/** A record whose key and value may still be JSON that a schema has to encode. */
 export type Draft =
   & Omit<ProducerRecord, RecordPart>
   & Readonly<Record<RecordPart, Uint8Array | JsonPart | null>>;
@@ -35,7 +35,10 @@ export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
 
 export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
-/** Fields of a printed record that are not part of its data. Some are used only with a schema. */
+/**
+ * Fields that `sluice consume --format json` prints but that are not record data. They are accepted as input; the
+ * decoded fields are used only with a schema.
+ */
 const ignored: ReadonlySet<string> = new Set(
   [
     "topic",
@@ -96,7 +99,7 @@ function wanted(): string {
   return [...known].filter((name) => !ignored.has(name)).join(", ");
 }
 
-/** Whether a header names the schema that a key or value had before. */
+/** Whether a header holds the record's old schema id, which is obsolete because that key or value is encoded again. */
 function isOutdated(header: string, schemas: WithSchemas): boolean {
   return (schemas.key && header === SCHEMA_HEADERS.key) || (schemas.value && header === SCHEMA_HEADERS.value);
 }
@@ -109,11 +112,14 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
-  // Without a schema, JSON values become their text, as consume prints them.
+  // If a string looks like a JSON object or array, its content is the fallback, because `consume` prints JSON values
+  // without a schema as strings.
   return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
 }
 
-/** Text becomes UTF-8; any other JSON value becomes its JSON text. */
+/**
+ * Returns the bytes of a key or value field. A string is encoded as UTF-8, and any other JSON value as its JSON text.
+ */
 function bytesOf(fields: Readonly<Record<string, unknown>>, name: "key" | "value"): Uint8Array | null {
   const base64 = fields[`${name}Base64`];
   if (base64 !== undefined) return base64Bytes(`${name}Base64`, base64);

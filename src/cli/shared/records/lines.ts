@@ -12,13 +12,13 @@ const INITIAL_BYTES = 256 * 1024;
 const NEWLINE = 10;
 const RETURN = 13;
 
-/** A line that is longer than allowed; it was skipped. */
+/** Stands in for a line that was skipped because it is too long. */
 export const TOO_LONG = Symbol("a line that is too long");
 
-/** The text of a record, {@link TOO_LONG}, or the reason why the input has no record there. */
+/** One input item: the text of a record, {@link TOO_LONG}, or an error that explains why the item is invalid. */
 export type Line = Uint8Array | typeof TOO_LONG | UsageError;
 
-/** The input as texts of records. {@link LineReader} documents the methods. */
+/** A sequence of input items, one for each record. {@link LineReader} documents the methods. */
 export interface Lines {
   /** The name of one input item in error messages, such as "line" or "row". */
   readonly unit: string;
@@ -26,7 +26,7 @@ export interface Lines {
   fill(): Promise<boolean>;
 }
 
-/** Lines that a generator makes, a batch for each `fill`. */
+/** Adapts an iterator of batches to {@link Lines}. Each `fill` takes the next batch. */
 export function generatedLines(unit: string, batches: AsyncIterator<Line[]> | Iterator<Line[]>): Lines {
   let batch: Iterator<Line, undefined> = [].values();
   return {
@@ -40,7 +40,7 @@ export function generatedLines(unit: string, batches: AsyncIterator<Line[]> | It
   };
 }
 
-/** The last line of an input whose rest cannot be read. */
+/** An error after which the rest of the input cannot be read. It is always the last item of the input. */
 export class UnreadableRest extends UsageError {}
 
 /** The chunks of a source. Each is valid until the next one is read. */
@@ -60,7 +60,7 @@ export class LineReader implements Lines {
   #filled = this.#buffer.subarray(0, 0);
   #from = 0;
   #to = 0;
-  /** There is no line break between {@link #from} and this position. */
+  /** The position up to which the buffer has been searched: there is no line break between {@link #from} and here. */
   #searched = 0;
   #atEnd = false;
   #skipping = false;
@@ -101,7 +101,7 @@ export class LineReader implements Lines {
     return line.length === 0 ? undefined : line;
   }
 
-  /** Reads more; false when there is no more. */
+  /** Reads more input into the buffer. Resolves with false at the end of the input. */
   async fill(): Promise<boolean> {
     if (this.#atEnd) return false;
     this.#makeRoom();

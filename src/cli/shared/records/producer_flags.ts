@@ -20,12 +20,12 @@ export const producerFlags = {
   ),
 };
 
-/** The options of a producer that these flags stand for. */
+/** Converts the flags --acks and --compression to producer options. */
 export function producerOptions({ acks, compression }: ValuesOf<typeof producerFlags>) {
   return { acks: acks === "0" ? 0 : acks === "1" ? 1 : -1, compression } as const;
 }
 
-/** `1000` or `1000/s`. */
+/** Parses a rate in records per second: `1000` or `1000/s`. */
 function parseRate(text: string): number {
   const rate = Number(/^(\d+(?:\.\d+)?)(?:\/s)?$/.exec(text)?.[1] ?? 0);
   if (rate > 0) return rate;

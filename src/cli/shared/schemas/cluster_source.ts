@@ -12,7 +12,10 @@ import type { SchemaType } from "../../../schemas/schema.ts";
 import { RegistryRefusal } from "./registry_client.ts";
 import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
-/** Null when the brokers are Kafka's, or too old. */
+/**
+ * Returns a `SchemaFinder` that requests schemas from the brokers. Returns null if they lack that API: Apache Kafka, or
+ * an older Sluice.
+ */
 export async function clusterSchemas(cluster: Cluster, fence: Fence): Promise<SchemaFinder | null> {
   const software = { clientSoftwareName: "sluice", clientSoftwareVersion: VERSION };
   const { apiKeys } = await cluster.sendToAny(apiVersions, software);

@@ -1,4 +1,7 @@
-/** The fence that limits a command's schema jobs. Its limits come from the same environment variables as a broker's. */
+/**
+ * Creates the `Fence` of a command, which runs schema jobs in a helper process with time and memory limits. The limits
+ * come from the same environment variables as on a broker.
+ */
 
 import { schemaRegistryConfigs } from "../../../config/table/schema_registry.ts";
 import { parseHumanValue } from "../../../config/sources/human_values.ts";
@@ -6,7 +9,10 @@ import { UsageError } from "../../../core/errors.ts";
 import { Fence } from "../../../registry/fence/fence.ts";
 import type { CliContext } from "../../context.ts";
 
-/** The helper process starts with the first job. The caller must close the fence. */
+/**
+ * Creates a `Fence`, which runs schema jobs in a helper process. That process starts with the first job. The caller
+ * must close the fence.
+ */
 export function openFence({ platform, process }: CliContext): Fence {
   const limit = (name: "schema.job.max.ms" | "schema.job.max.memory.bytes") => {
     const variable = `SLUICE_${name.replaceAll(".", "_").toUpperCase()}`;

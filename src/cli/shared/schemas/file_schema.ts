@@ -7,7 +7,7 @@ import { CommandError } from "../../exit.ts";
 import { bodyOf } from "./schemas.ts";
 import type { SchemaBody } from "../../../registry/schema_finder.ts";
 
-/** Throws `CommandError` for a schema that cannot be parsed. */
+/** Reads and parses the schema in a file. Throws `CommandError` if the schema is invalid. */
 export async function schemaOfFile(
   file: string,
   fence: Fence,

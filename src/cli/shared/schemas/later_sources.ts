@@ -7,7 +7,7 @@ import { openFence } from "./fence.ts";
 import type { RegistryOptions } from "./registry.ts";
 import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
-/** Opened on the first request; after a failure, the next request tries again. */
+/** Returns a `SchemaFinder` that connects on its first request. If connecting fails, the next request tries again. */
 export function openSchemasLater(
   cluster: Cluster,
   options: RegistryOptions,

@@ -36,7 +36,7 @@ export interface RegistryOptions extends ConnectionOptions {
   readonly registry: string | undefined;
 }
 
-/** Sends a request to the registry in the options. */
+/** Creates a client for the schema registry that the options name, or else for the cluster's own registry. */
 export async function openRegistry(given: RegistryOptions, context: CliContext): Promise<RegistryClient> {
   const { config, options, named } = await settingsOf(given, context);
   const login = ownLogin(config) ?? passwordOf(await jaasWithPassword(config, options, context));
@@ -57,7 +57,7 @@ export async function hasNamedRegistry(given: RegistryOptions, context: CliConte
   return (await settingsOf(given, context)).named !== null;
 }
 
-/** The client configs, and the address that was given for the registry. */
+/** Returns the client config, and the registry URL that the user has set (`named`, null if there is none). */
 async function settingsOf(given: RegistryOptions, context: CliContext) {
   const { options } = await withClientConfig(given, context);
   const config = new ClientConfig(clientSettings(options, context));
@@ -66,7 +66,7 @@ async function settingsOf(given: RegistryOptions, context: CliContext) {
   return { config, options, named: url === undefined ? null : parseUrl(url) };
 }
 
-/** The registry's own login; null when the registry uses the login of the brokers. */
+/** Returns the registry credentials from `basic.auth.user.info`; null if the login for the brokers should be used. */
 function ownLogin(config: ClientConfig): { readonly user: string; readonly password: string } | null {
   const text = config.get("basic.auth.user.info");
   if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
@@ -75,10 +75,10 @@ function ownLogin(config: ClientConfig): { readonly user: string; readonly passw
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
-/** The user may not read the config with the address of the registry. */
+/** Thrown when the user is not authorized to read the broker config that contains the registry's address. */
 export class HiddenRegistry extends CommandError {}
 
-/** Each Sluice node serves the registry on its HTTP port. */
+/** Finds the URL of the cluster's own schema registry, which each Sluice node serves on its HTTP port. */
 async function registryOfCluster(options: ConnectionOptions, context: CliContext): Promise<string> {
   const advice = 'Set its address with "--registry URL" or SLUICE_REGISTRY.';
   const reason = [
@@ -116,11 +116,14 @@ async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<st
     : `${value("http.tls") === "true" ? "https" : "http"}://${formatAddress(place)}`;
 }
 
-/** The address at which others reach a server that listens on `listen`; null when they cannot reach it. */
+/**
+ * Returns the address at which this client can reach a broker's HTTP server, given its `http.listen` value. Returns
+ * null if it is not reachable from here.
+ */
 export function httpPlace(listen: string, broker: Address): Address | null {
   if (!/:[1-9]\d*$/.test(listen)) return null;
   const { host, port } = parseAddress(listen);
   if (isWildcard(host)) return { host: broker.host, port };
-  // A registry that only listens on its own machine is reachable when the broker is on this machine.
+  // A server that listens on loopback is reachable only if the broker runs on this machine.
   return isLoopback(host) && !isLoopback(broker.host) ? null : { host, port };
 }

@@ -15,7 +15,9 @@ const ANSWER_MS = 30_000;
 const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
 const JSON_TYPE = "application/vnd.schemaregistry.v1+json";
 
-/** A refusal by the registry; the code is one of Confluent's, such as 40401 for a missing subject. */
+/**
+ * An error response from the registry. `code` is one of Confluent's error codes, such as 40401 for an unknown subject.
+ */
 export class RegistryRefusal extends CommandError {
   readonly code: number;
 
@@ -30,14 +32,14 @@ export interface SchemaEntry {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
-  /** Left out for Avro. */
+  /** The schema type. The registry omits it for Avro. */
   readonly schemaType?: string;
   readonly schema: string;
   readonly references?: readonly { readonly subject: string; readonly version: number }[];
 }
 
 export interface RegistryAccess {
-  /** The base URL of its routes, without a trailing slash. */
+  /** The registry's base URL, without a trailing slash. */
   readonly url: string;
   readonly login: { readonly user: string; readonly password: string } | null;
   readonly credentials: HttpCredentials | null;
@@ -52,7 +54,10 @@ export class RegistryClient {
     this.#platform = platform;
   }
 
-  /** The JSON of the response. Throws {@link RegistryRefusal}, and `CommandError` without a response. */
+  /**
+   * Sends a request and returns the JSON of the response. Throws {@link RegistryRefusal} for an error response, and
+   * `CommandError` if there is no response.
+   */
   async ask(method: string, path: string, body?: unknown): Promise<unknown> {
     const { url, login, credentials } = this.#access;
     const headers = new Headers({ accept: JSON_TYPE });

@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../../core/errors.ts";
 
-/** The URL without a trailing slash. */
+/** Validates a registry URL, and returns it without a trailing slash. */
 export function parseUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {

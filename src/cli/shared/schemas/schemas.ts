@@ -20,7 +20,7 @@ import {
 } from "../values/options.ts";
 import type { RegistryClient, SchemaEntry } from "./registry_client.ts";
 
-/** Longer input cannot be a schema. */
+/** Upper limit for the size of a schema that is read from standard input. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 interface Reference {
@@ -47,7 +47,7 @@ export function versionsPath(name: string): string {
   return `/subjects/${encodeURIComponent(name)}/versions`;
 }
 
-/** The schemas of subjects that start with `prefix`, by subject and version. */
+/** Fetches the schemas of the subjects that start with `prefix`, sorted by subject and version. */
 export async function schemasOf(
   registry: RegistryClient,
   prefix: string,

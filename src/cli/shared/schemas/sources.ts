@@ -1,4 +1,7 @@
-/** Where commands find the schemas of records: at the brokers, in the topic `_schemas`, or in a registry that is named. */
+/**
+ * Finds the schemas of records for commands: from the brokers, from the topic `_schemas`, or from a registry that the
+ * user names.
+ */
 
 import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
@@ -20,7 +23,7 @@ import { hasNamedRegistry, openRegistry, type RegistryOptions } from "./registry
 import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "./registry_client.ts";
 import { versionsPath } from "./schemas.ts";
 
-/** The schemas of the given registry; by default, those of the cluster. */
+/** Opens the schemas of the registry that the user has named, or else the schemas of the cluster. */
 export async function openSchemas(
   { cluster, fence }: { readonly cluster: Cluster; readonly fence: Fence },
   options: RegistryOptions,
@@ -29,7 +32,7 @@ export async function openSchemas(
   const schemas = new ParsedSchemas(fence, context.platform.clock);
   const overHttp = lazily(async () => registrySchemas(await openRegistry(options, context), schemas));
   if (await hasNamedRegistry(options, context)) return await overHttp();
-  // Uses separate connections, because those of a consumer are busy with long polls.
+  // Uses separate connections, because a consumer's connections are blocked by long-polling fetches.
   const own = new Cluster(cluster.options);
   try {
     return await clusterSchemas(own, fence) ??
@@ -41,8 +44,8 @@ export async function openSchemas(
 }
 
 /**
- * Reads all of `_schemas`. The cluster's registry is needed instead if the user may not read that topic, or registers a
- * schema.
+ * Finds schemas by reading the whole topic `_schemas`. Uses the cluster's HTTP registry instead to register a schema,
+ * or if the user may not read that topic.
  */
 function topicSchemas(
   cluster: Cluster,
@@ -100,11 +103,12 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
     async find(name, { topic, part }) {
       const usual = `${topic}-${part}`;
       const path = `/schemas/${typeof name === "string" ? "guids" : "ids"}/${name}`;
-      // The subject determines the context of an id.
+      // Passes the subject, because the registry uses it to choose the context in which it looks up the id.
       const query = `subject=${encodeURIComponent(usual)}`;
       const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
       if (entry === null) return null;
-      // A GUID needs no further check, because unrelated bytes do not match one by accident.
+      // For a GUID, skips the lookup of its subjects, because the bytes of a record without a schema cannot match a
+      // GUID by accident.
       if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);
@@ -127,7 +131,7 @@ function textOf({ schema, schemaType = "AVRO", references = [] }: SchemaEntry) {
   };
 }
 
-/** Adds all schemas that are referred to, directly or not. */
+/** Fetches the referenced schemas recursively, and adds them to `state`. */
 async function addReferences(
   registry: RegistryClient,
   references: readonly SchemaReference[],

@@ -56,7 +56,7 @@ export async function readAll(
   }
 }
 
-/** All bytes of a source, unless it has more than `maxBytes`. */
+/** Reads all bytes of a source. Returns `TOO_LONG` if it has more than `maxBytes`. */
 export async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uint8Array | typeof TOO_LONG> {
   const writer = new ByteWriter(4_096);
   for await (const chunk of chunksOf(source)) {
@@ -66,7 +66,7 @@ export async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uin
   return writer.toBytes();
 }
 
-/** Longer input cannot be a valid line. */
+/** Upper limit for the length of one line of an import. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const MAX_OBJECTS = 2_000_000;
 
@@ -76,7 +76,7 @@ export interface ImportFormat<T> {
   readonly what: string;
   /** The names of the required fields, for an error message. */
   readonly fields: string;
-  /** Null when a field is missing or wrong. */
+  /** Converts one JSON object. Returns null if a field is missing or invalid. */
   parse(fields: Readonly<Record<string, unknown>>): T | null;
 }
 
@@ -110,7 +110,7 @@ export async function readImport<T>(
   return found;
 }
 
-/** Undefined for an empty line. */
+/** Parses one line as JSON. Returns undefined for an empty line. */
 function jsonIn(line: Line, where: string): unknown {
   if (line instanceof UsageError) throw new UsageError(`${where}: ${line.message}`);
   if (line === TOO_LONG) throw new UsageError(`${where} has more than ${MAX_LINE_BYTES} bytes`);

@@ -9,12 +9,13 @@ export interface Interrupts {
   /** Whether the command was asked to stop. */
   readonly asked: boolean;
   /**
-   * The result of `work`, or undefined as soon as the command is asked to stop. Only one call may be pending at a time.
+   * Resolves with the result of `work`, or with undefined as soon as the command is asked to stop. Only one call may be
+   * pending at a time.
    */
   orAsked<T>(work: Promise<T>): Promise<T | undefined>;
   /** Asks the command to stop, as a first signal does. */
   ask(): void;
-  /** Stops listening. */
+  /** Removes the signal handlers. */
   release(): void;
 }
 

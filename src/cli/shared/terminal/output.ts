@@ -21,7 +21,9 @@ export const outputFlags = {
 /** A cell: numbers are right-aligned. On a terminal a text can have one of the styles of style.ts. */
 export type Cell = string | Long | { readonly text: string; readonly style: (text: string) => string };
 
-/** A size: readable on a terminal, in bytes elsewhere; "?" when it is unknown. */
+/**
+ * Returns a table cell for a size: human-readable on a terminal, in bytes elsewhere, and "?" if the size is unknown.
+ */
 export function sizeCell(bytes: number | null | undefined, { process }: CliContext): Cell {
   if (bytes === null || bytes === undefined || bytes < 0) return "?";
   return process.stdout.isTerminal ? humanBytes(bytes) : bytes;
@@ -77,7 +79,7 @@ function drawnCell(cell: Cell): string {
   return typeof cell === "object" ? cell.style(plainCell(cell)) : plainCell(cell);
 }
 
-/** No lines between cells, so that copied text stays readable. */
+/** Table borders are empty, so that text copied from a table stays readable. */
 const noLines = Object.fromEntries(
   [
     ...["top", "top-mid", "top-left", "top-right", "bottom", "bottom-mid", "bottom-left", "bottom-right"],
@@ -99,7 +101,7 @@ async function drawn({ heads, rows }: Table, { process }: CliContext): Promise<s
   return table.toString().split("\n").map((line) => line.trimEnd()).join("\n") + "\n";
 }
 
-/** "1 topic", "2 topics". */
+/** Formats a count with its noun, such as "1 topic" or "2 topics". */
 export function counted(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? "" : "s"}`;
 }

@@ -7,7 +7,7 @@ import { type CliContext, steer, WIPE_LINE } from "../../context.ts";
 const EVERY_MS = 500;
 
 export interface Progress {
-  /** Wipes the line away. */
+  /** Stops the updates and clears the progress line. */
   stop(): Promise<void>;
 }
 

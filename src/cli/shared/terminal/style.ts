@@ -4,7 +4,7 @@ import pc from "picocolors";
 import { visible } from "../../../core/text/visible.ts";
 import type { OutputStream, Process } from "../../../platform/process.ts";
 
-/** Each style highlights one line of text, which contains no other terminal control sequences. */
+/** Functions that each apply one terminal style to a line of text. They escape any control characters in that text. */
 export type Style = Readonly<Record<"bold" | "dim" | "red" | "green" | "yellow", (text: string) => string>>;
 
 /** Chooses the text styles for one of the process's output streams. */

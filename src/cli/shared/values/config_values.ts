@@ -15,14 +15,14 @@ export function configName(name: string, table: Table): string {
   return name;
 }
 
-/** `KEY=VALUE`. */
+/** Parses a config given as `KEY=VALUE`, and converts values with units, such as `7d`, to plain numbers. */
 export function parseConfig(text: string, table: Table): readonly [string, string] {
   const [name, value] = parsePair(text);
   const definition = definitionIn(table, configName(name, table));
   return [name, definition === undefined ? value : plainValue(name, definition, value)];
 }
 
-/** The configs by name. Throws {@link CommandError} for a name that is given twice, as brokers refuse it. */
+/** Converts config pairs to an object. Throws {@link CommandError} for a duplicate name, which brokers would reject. */
 export function distinctConfigs(
   pairs: readonly (readonly [name: string, value: string | null])[],
 ): Record<string, string | null> {

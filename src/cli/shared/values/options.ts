@@ -1,5 +1,6 @@
 /**
- * The building blocks of options and arguments: the parts of the command-line library that commands use, and our own.
+ * The building blocks of options and arguments: re-exports from the command-line library, and Sluice's own value
+ * parsers.
  */
 
 import { type Message, message, text as textTerm } from "@optique/core/message";
@@ -17,12 +18,14 @@ export { multiple, optional, withDefault } from "@optique/core/modifiers";
 export { argument, option } from "@optique/core/primitives";
 export { choice, integer, string } from "@optique/core/valueparser";
 
-/** A value that `parse` converts from a word; `parse` throws {@link UsageError} for an invalid word. */
+/**
+ * Creates a value parser for an option or argument from `parse`, which must throw {@link UsageError} for invalid text.
+ */
 export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T): ValueParser<"sync", T> {
   return {
     mode: "sync",
     metavar,
-    // Only interactive parsers use the placeholder.
+    // The library requires a placeholder, but uses it only in interactive parsers.
     placeholder: undefined as T,
     format: String,
     parse(input) {
@@ -36,14 +39,14 @@ export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T):
   };
 }
 
-/** `KEY=VALUE`; the value may be empty and may contain further equals signs. */
+/** Parses `KEY=VALUE`. The value may be empty and may contain further equals signs. */
 export function parsePair(text: string): readonly [string, string] {
   const at = text.indexOf("=");
   if (at < 1) throw new UsageError(`invalid setting "${text}"; expected KEY=VALUE`);
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
-/** `500ms`, `3s`, `1m`, or plain milliseconds. */
+/** Parses a duration into milliseconds: `500ms`, `3s`, `1m`, or a plain number of milliseconds. */
 function parseMs(text: string): number {
   const ms = /^\d{1,12}$/.test(text) ? Number(text) : parseDuration(text);
   if (ms === null) throw new UsageError(`invalid duration "${text}"; expected one such as 500ms, 3s or 1m`);
@@ -54,7 +57,7 @@ export const duration = valueOf("DURATION", parseMs);
 export const address = valueOf("HOST:PORT", parseAddress);
 export const pair = valueOf("KEY=VALUE", parsePair);
 
-/** At least one argument; `tooFew` describes the expected arguments. */
+/** Declares one or more positional arguments. `tooFew` is the error message if none is given. */
 export function someArguments<T>(parser: ValueParser<"sync", T>, tooFew: Message) {
   return multiple(argument(parser), { min: 1, errors: { tooFew } });
 }

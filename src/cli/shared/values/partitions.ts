@@ -1,4 +1,4 @@
-/** The partitions of topics that a command is about. */
+/** Resolves the topic patterns and partition numbers of a command line. */
 
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -28,7 +28,10 @@ export async function matchingTopics(
 
 export const isPattern = (text: string) => /^\^|[*?]/.test(text);
 
-/** The test for the names that match a pattern or a plain name. Throws {@link UsageError}. */
+/**
+ * Returns a predicate that tests topic names against a pattern or a plain name. Throws {@link UsageError} for an
+ * invalid pattern.
+ */
 export function matcherOf(text: string): (name: string) => boolean {
   const ofWildcards = () => text.replace(/[^\w*?-]/g, "\\$&").replace(/\*+/g, ".*").replaceAll("?", ".");
   try {

@@ -1,4 +1,4 @@
-/** Positions in a log, in readable form. */
+/** Parses log positions as users write them, such as `start`, `-10` or `-15m`. */
 
 import type { Position } from "../../../client/consumer/positions.ts";
 import { parseDuration } from "../../../config/units.ts";
@@ -10,7 +10,7 @@ import { valueOf } from "./options.ts";
 /** A position, or a time relative to now. */
 export type RelativePosition = Position | { readonly at: "ago"; readonly ms: number };
 
-/** {@link positionOf}; throws {@link UsageError} for an invalid position. */
+/** Like {@link positionOf}, but throws {@link UsageError} for an invalid position. */
 export function parsePosition(text: string): RelativePosition {
   const position = positionOf(text);
   if (position !== null) return position;
@@ -21,8 +21,8 @@ export function parsePosition(text: string): RelativePosition {
 }
 
 /**
- * `start`, `end`, an offset, `-N` records before the end, `-15m` before now, or a time. A time in milliseconds is
- * `@MS`, or `s@MS` as in kcat. Null for everything else.
+ * Parses a position: `start`, `end`, an offset, `-N` records before the end, `-15m` before now, or a time. A time in
+ * milliseconds is `@MS`, or `s@MS` as in kcat. Returns null for any other text.
  */
 export function positionOf(text: string): RelativePosition | null {
   if (text === "start" || text === "beginning" || text === "earliest") return { at: "start" };

@@ -6,7 +6,7 @@ import { visible } from "../../../core/text/visible.ts";
 export function shellWord(text: string): string {
   if (/^[\w@%+:,./][\w@%+=:,./-]*$/.test(text)) return text;
   const escaped = text.replaceAll(/[\\']/g, "\\$&");
-  // Only $'...' has escapes for control characters.
+  // Uses the shell's $'...' quoting for text with control characters, because only that form can escape them.
   if (visible(text) !== text) return `$'${visible(escaped)}'`;
   return `'${text.replaceAll("'", "'\\''")}'`;
 }

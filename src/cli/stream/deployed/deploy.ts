@@ -18,7 +18,7 @@ import { applicationIdOf } from "../run.ts";
 /** How long to wait for the first broker, in milliseconds. */
 const START_TIMEOUT_MS = 30_000;
 const FOLLOW_MS = 500;
-/** How long to wait for the topic of programs, and how often to look for it, in milliseconds. */
+/** The timeout and the polling interval for the topic that stores deployed programs to appear, in milliseconds. */
 const TOPIC_TIMEOUT_MS = 2_000;
 const TOPIC_INTERVAL_MS = 100;
 
@@ -57,7 +57,10 @@ async function check(
   }
 }
 
-/** Like {@link withCluster}, for a cluster that runs programs. A broker that has just started may need a moment. */
+/**
+ * Like {@link withCluster}, but first waits for the topic that stores deployed programs. A broker that has just started
+ * may not have created it yet.
+ */
 export async function withDeployments<T>(
   options: Parameters<typeof withCluster>[0],
   context: CliContext,
@@ -80,7 +83,10 @@ export async function withDeployments<T>(
   });
 }
 
-/** A broker passes each flag as flag=value, or as the flag alone if it has no value. */
+/**
+ * Converts the options to the flags that are stored with the program. A broker passes each as `--flag=value`, or as
+ * `--flag` if the value is empty.
+ */
 function flagsOf(options: DeployOptions, settings: readonly (readonly [string, string])[]): ProgramFlags {
   const ms = (time: number | undefined) => time === undefined ? undefined : `${time}ms`;
   const flags = Object.entries({

@@ -1,4 +1,4 @@
-/** `sluice stream deploy`: its flags. */
+/** The flags of `sluice stream deploy`. */
 
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { connectionFlags, type ConnectionOptions } from "../../shared/connection/connect.ts";

@@ -6,7 +6,9 @@ import type { Cluster } from "../../cluster.ts";
 import { mustSucceed } from "../../errors.ts";
 import { callController } from "../call.ts";
 
-/** A part of a quota's entity; a null name means the default for all entities without their own quota. */
+/**
+ * One component of a quota's entity, such as a user or a client id. A null name means the default for that entity type.
+ */
 export interface QuotaPart {
   readonly entityType: string;
   readonly entityName: string | null;
@@ -19,7 +21,7 @@ export interface ClientQuota {
 
 const MatchType = { EXACT: 0, DEFAULT: 1 } as const;
 
-/** The quotas whose entities have all of these parts. Throws `BrokerError`. */
+/** Lists the quotas whose entities contain all of `parts`. Throws `BrokerError`. */
 export async function listQuotas(cluster: Cluster, parts: readonly QuotaPart[]): Promise<ClientQuota[]> {
   const answer = await cluster.sendToAny(describeClientQuotas, {
     components: parts.map(({ entityType, entityName }) => ({

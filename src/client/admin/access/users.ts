@@ -1,4 +1,7 @@
-/** The users of the cluster, who log in with a password (KIP-554). Passwords never leave this process. */
+/**
+ * Manages the cluster's SCRAM users (KIP-554). Passwords are salted and hashed in this process, and never sent in clear
+ * text.
+ */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { describeUserScramCredentials } from "../../../protocol/messages/50_describe_user_scram_credentials.ts";
@@ -22,7 +25,7 @@ export interface UserSummary {
   readonly mechanisms: readonly { readonly name: string; readonly iterations: number }[];
 }
 
-/** All users by name. */
+/** Lists all users, sorted by name. */
 export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
   const answer = await cluster.sendToAny(describeUserScramCredentials, { users: null });
   mustSucceed("list users", answer);

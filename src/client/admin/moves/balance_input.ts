@@ -8,7 +8,7 @@ import { describeCluster, describeLogDirs, type ReplicaSize } from "../cluster.t
 import { listReassignments } from "./reassignments.ts";
 import { listTopics } from "../topics.ts";
 
-/** The input of the planner, and the facts that it was made from. */
+/** The input of the balance planner, plus the topic metadata and replica sizes that it was built from. */
 export interface BalanceFacts extends BalanceInput {
   readonly topics: readonly TopicMetadata[];
   readonly sizes: readonly ReplicaSize[];
@@ -16,8 +16,8 @@ export interface BalanceFacts extends BalanceInput {
 
 /** Collects brokers, partitions, sizes and running moves. A moving partition is counted with its target replicas. */
 export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
-  // Lists the moves before the topics too. Otherwise a move that ends after the topics are read would be counted with
-  // both its old and its new replicas.
+  // Lists the moves both before and after reading the topics. Otherwise a move that ends in between would be missed,
+  // and its partition would be counted with both its old and its new replicas.
   const earlierMoves = await listReassignments(cluster);
   const topics = await listTopics(cluster);
   const [{ brokers }, moves, dirs] = await Promise.all([
@@ -36,7 +36,8 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
       id,
       rack,
       host: machine,
-      // No replica may move to a broker that is being drained; the drain itself moves its replicas away.
+      // A cordoned broker does not count as alive, so that the planner moves no replica to it. The drain itself moves
+      // its replicas away.
       isAlive: !isFenced && !cordoned.has(id),
     })),
     partitions: topics.flatMap(({ name, partitions }) =>

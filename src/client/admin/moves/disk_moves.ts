@@ -16,8 +16,8 @@ export interface DirectoryWanted extends TopicPartition {
 }
 
 /**
- * Starts moves. A replica that does not exist yet will be created in the directory; its outcome is
- * REPLICA_NOT_AVAILABLE. Outcomes are named `topic-partition`.
+ * Starts moving replicas to other log directories. For a replica that is not on the broker yet, the outcome is
+ * REPLICA_NOT_AVAILABLE, and the replica will be created in that directory. Outcomes are named `topic-partition`.
  */
 export async function moveToDirectories(
   cluster: Cluster,
@@ -34,7 +34,7 @@ export async function moveToDirectories(
   return outcomes;
 }
 
-/** The outcomes in a response, named `topic-partition`. */
+/** Converts an AlterReplicaLogDirs response to outcomes, each named `topic-partition`. */
 export function outcomesOfReplicas({ results }: Decoded<typeof alterReplicaLogDirs.response>): Outcome[] {
   return results.flatMap(({ topicName, partitions }) =>
     partitions.map(({ partitionIndex, errorCode }) => ({

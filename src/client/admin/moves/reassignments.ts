@@ -40,7 +40,7 @@ export async function alterReassignments(
   );
 }
 
-/** The running moves, in the order of topics and partitions. */
+/** Lists the running reassignments, sorted by topic and partition. */
 export async function listReassignments(cluster: Cluster): Promise<Reassignment[]> {
   const request = { timeoutMs: cluster.options.requestTimeoutMs, topics: null };
   const response = await callController(cluster, listApi, request);

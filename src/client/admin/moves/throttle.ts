@@ -13,14 +13,17 @@ const RATES = ["leader.replication.throttled.rate", "follower.replication.thrott
 const LEADER_REPLICAS = "leader.replication.throttled.replicas";
 const FOLLOWER_REPLICAS = "follower.replication.throttled.replicas";
 
-/** The target brokers of a move, and the brokers that may be its source. */
+/** A move to throttle: the brokers that may send the partition's data, and the brokers that receive it. */
 export interface ThrottledMove extends TopicPartition {
   /** The replicas before the move, one of which is the leader. */
   readonly sources: readonly number[];
   readonly adding: readonly number[];
 }
 
-/** Limits the bytes per second that each broker sends and fetches for these moves. Returns the rejected changes. */
+/**
+ * Limits the bytes per second that each broker sends and fetches for these moves. Returns the outcome of each config
+ * change.
+ */
 export async function setThrottle(
   cluster: Cluster,
   moves: readonly ThrottledMove[],
@@ -43,7 +46,7 @@ export async function setThrottle(
   return outcomes;
 }
 
-/** The topics with a throttle, including throttles that were left behind. */
+/** Returns the topics that have throttled replicas, including topics whose throttle an earlier command left behind. */
 export async function throttledTopics(cluster: Cluster): Promise<string[]> {
   const names = (await listTopics(cluster)).map(({ name }) => name);
   const [leaders, followers] = await Promise.all([
@@ -79,7 +82,7 @@ function pairs(
   return moves.flatMap((move) => brokers(move).map((id) => `${move.partition}:${id}`));
 }
 
-/** The throttled replicas of a topic, old and new. "*" means all. */
+/** Adds replicas to a topic's list of throttled replicas. The value "*", which means all replicas, stays unchanged. */
 function merged(before: string | undefined, added: readonly string[]): string {
   const known = (before ?? "").split(",").filter((part) => part !== "");
   return known.includes("*") ? "*" : [...new Set([...known, ...added])].join(",");

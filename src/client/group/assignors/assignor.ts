@@ -11,26 +11,28 @@ export interface AssignorMember {
   readonly subscription: Subscription;
 }
 
-/** How many partitions each topic has. Topics that do not exist are not in it. */
+/** The number of partitions of each topic. Topics that do not exist have no entry. */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
 /** The assignment of each member, by member id; contains every member. */
 export type Assignments = ReadonlyMap<string, TopicPartitions>;
 
 export interface Assignor {
-  /** The protocol name of JoinGroup; members of one group must share one. */
+  /** The protocol name that is sent in JoinGroup. All members of a group must support a common one. */
   readonly name: string;
   /**
    * Whether members keep their partitions during a rebalance and give up only those that move (KIP-429). Otherwise
    * each member gives up everything before it joins again.
    */
   readonly cooperative: boolean;
-  /** The assignor's own data in a member's subscription, given the member's last generation. */
+  /** Returns the assignor's user data for a member's subscription. `generationId` is the member's last generation. */
   userData(generationId: number): Uint8Array | null;
   assign(partitionCounts: PartitionCounts, members: readonly AssignorMember[]): Assignments;
-  /** The data of the leader for a member, beside the partitions of the last {@link assign}. */
+  /**
+   * Returns the user data that the leader sends to a member, together with its partitions from the last {@link assign}.
+   */
   dataFor?(memberId: string): Uint8Array | null;
-  /** Receives the result of the leader's {@link dataFor} for this member. */
+  /** Called in each member with the user data that the leader's {@link dataFor} produced for it. */
   onAssignment?(data: Uint8Array | null): void;
 }
 

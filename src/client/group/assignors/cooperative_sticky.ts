@@ -13,7 +13,9 @@ import { balanceEqual, balanceUnequal } from "./sticky_balance.ts";
 export const cooperativeStickyAssignor: Assignor = {
   name: "cooperative-sticky",
   cooperative: true,
-  /** The generation as an int32, for leaders that do not know that field of the subscription. */
+  /**
+   * Encodes the generation as an int32, for group leaders that are too old to read the subscription's generation field.
+   */
   userData(generationId) {
     const writer = new ByteWriter(4);
     writer.writeInt32(generationId);
@@ -37,7 +39,7 @@ export const cooperativeStickyAssignor: Assignor = {
   },
 };
 
-/** Whether another member must give up a partition before the member at `rank` may have it. */
+/** Whether a partition still belongs to another member, which must revoke it before the member `rank` can get it. */
 function isStillHeld(previous: number, rank: number): boolean {
   return previous === CONTESTED || (previous !== NOBODY && previous !== rank);
 }

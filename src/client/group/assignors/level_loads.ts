@@ -8,33 +8,36 @@
 import { addTo } from "../../../core/collections/lists.ts";
 import { NOBODY } from "./ownership.ts";
 
-/** Partitions by their number and members by their rank. */
+/**
+ * An assignment in progress. Partitions are identified by their number, and members by their rank (their index in the
+ * sorted member list).
+ */
 export interface Dealt {
   /** The topic of each partition. */
   readonly topics: readonly string[];
-  /** The last owner of each partition, which is preferred. */
+  /** The owner of each partition before this rebalance. The partition preferably stays with that member. */
   readonly previous: Int32Array;
-  /** The owner of each partition now: changed in place. */
+  /** The current owner of each partition. `levelLoads` modifies this array. */
   readonly owners: Int32Array;
-  /** How many partitions each member has: changed in place. */
+  /** The number of partitions of each member. `levelLoads` modifies this array. */
   readonly loads: Int32Array;
-  /** The members that may have the partitions of each topic. */
+  /** For each topic, the members that subscribe to it. */
   readonly candidates: ReadonlyMap<string, readonly number[]>;
 }
 
-/** A link in a chain: a member receives a partition of a topic from the previous member. */
+/** One step in a chain of transfers: a member receives a partition of `topic` from the member `from`. */
 interface Link {
   readonly from: number;
   readonly topic: string;
 }
 
-/** Levels the loads by moving only partitions of `movable`. */
+/** Evens out the members' partition counts. Only the partitions in `movable` are moved. */
 export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
   const { owners, loads, topics } = dealt;
   const held = Array.from(loads, () => new Map<string, number[]>());
   for (const number of movable) addTo(held[owners[number]!]!, topics[number]!, number);
-  // Marks the members that a failed search has visited. They can neither give nor take a partition, so later chains
-  // skip them.
+  // Marks the members that an unsuccessful search has visited. They cannot pass a partition to a less loaded member, so
+  // no later search starts from them.
   const settled = new Uint8Array(loads.length);
   for (let giver = heaviest(loads, settled); giver !== NOBODY; giver = heaviest(loads, settled)) {
     const links = new Map<number, Link>();
@@ -48,7 +51,10 @@ export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
   }
 }
 
-/** The nearest member that has at least two fewer partitions than `giver`; `links` then leads back from that member. */
+/**
+ * Searches breadth-first for a member with at least two partitions fewer than `giver`, and returns it or NOBODY. Fills
+ * `links` with the path from that member back to `giver`.
+ */
 function findTaker(
   { loads, candidates }: Dealt,
   held: readonly ReadonlyMap<string, readonly number[]>[],
@@ -96,7 +102,7 @@ function passOn(
   }
 }
 
-/** Removes and returns the partition of a topic that should move first. */
+/** Removes from `held` the partition of `topic` with the highest `willingness` to move, and returns it. */
 function letGo(held: Map<string, number[]>, topic: string, willingness: (number: number) => number): number {
   const numbers = held.get(topic)!;
   let best = 0;
@@ -116,7 +122,7 @@ function heaviest(loads: Int32Array, settled: Uint8Array): number {
   return found;
 }
 
-/** The first member with the lowest load. */
+/** Returns the member among `ranks` that has the fewest partitions; the first one on a tie. */
 export function leastLoaded(ranks: readonly number[], loads: Int32Array): number {
   let least = ranks[0]!;
   for (const rank of ranks) if (loads[rank]! < loads[least]!) least = rank;

@@ -7,14 +7,14 @@ import { ByteReader } from "../../../core/bytes/bytes.ts";
 import { NO_GENERATION, type Subscription } from "../consumer_protocol.ts";
 import type { AssignorMember, PartitionCounts } from "./assignor.ts";
 
-/** No member. */
+/** Marks a partition that no member owns. */
 export const NOBODY = -1;
 /** Marks a partition that several members of one generation claim. */
 export const CONTESTED = -2;
 
 /**
- * All partitions to assign, and all members. Partitions are numbered by topic and then by index. Members are ordered by
- * rank.
+ * Records which member owned each partition before the rebalance. Partitions are numbered consecutively, by topic and
+ * then by index. A member's rank is its index in `members`.
  */
 export class Ownership {
   readonly members: readonly AssignorMember[];
@@ -72,7 +72,7 @@ export class Ownership {
 }
 
 /**
- * Since version 2, the subscription has a field for the generation. In earlier versions the generation is in the
+ * Returns a member's generation. Subscriptions have a field for it since version 2; earlier versions carry it in the
  * assignor's user data.
  */
 function generationOf({ generationId, userData }: Subscription): number {

@@ -7,10 +7,13 @@ import { addTo } from "../../../core/collections/lists.ts";
 import { leastLoaded, levelLoads } from "./level_loads.ts";
 import { NOBODY, type Ownership } from "./ownership.ts";
 
-/** The new owner of every partition, by number, as the rank of the member. */
+/** The new owner of each partition: the array index is the partition's number, and the value is the member's rank. */
 export type Owners = Int32Array;
 
-/** For members with equal subscriptions: loads differ by one at most, with the fewest moves. */
+/**
+ * Assigns partitions to members that all have the same subscription. Their partition counts differ by at most one, and
+ * as few partitions as possible move.
+ */
 export function balanceEqual(ownership: Ownership): Owners {
   const { members, previous, partitionCount } = ownership;
   const owners: Owners = new Int32Array(partitionCount).fill(NOBODY);
@@ -31,8 +34,8 @@ export function balanceEqual(ownership: Ownership): Owners {
 }
 
 /**
- * Assigns partitions without an owner round-robin, until each member has its fair share and the first members have one
- * more.
+ * Assigns the partitions without an owner round-robin, until each member has `fair` partitions and `extras` further
+ * members have one more.
  */
 function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number): void {
   const targets = loads.map((load) => Math.max(load, fair));
@@ -52,9 +55,8 @@ function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number
 }
 
 /**
- * For members with different subscriptions: makes the loads as equal as possible. The result is a global optimum, not
- * just a local one. This lets a group settle, because partitions that members gave up can be assigned without further
- * moves.
+ * Assigns partitions to members with different subscriptions, as evenly as possible. The result is a global optimum. So
+ * the second rebalance can assign the revoked partitions without moving others, and the group becomes stable.
  */
 export function balanceUnequal(ownership: Ownership): Owners {
   const { members, previous, topics } = ownership;

@@ -20,7 +20,10 @@ interface CommitsParts {
   readonly options: GroupConsumerOptions;
 }
 
-/** The timeout of the last commit, during which other members wait for this member. */
+/**
+ * The timeout of the final commit before partitions are released. It is short, because other members wait for those
+ * partitions.
+ */
 const LAST_COMMIT_TIMEOUT_MS = 5_000;
 
 export function notAMember(groupId: string): BrokerError {
@@ -53,7 +56,7 @@ export class Commits {
     return this.#dueMs;
   }
 
-  /** Commits everything while the member still owns the partitions. Never rejects. */
+  /** Commits all processed offsets one last time, before the member releases partitions. Never rejects. */
   async commitLast(): Promise<void> {
     if (this.#parts.options.autoCommitIntervalMs === null) return;
     await this.settled();
@@ -75,7 +78,10 @@ export class Commits {
     return { groupId, memberId, generationId, groupInstanceId };
   }
 
-  /** Throws {@link BrokerError} when the coordinator refuses one of the offsets; the others may be committed. */
+  /**
+   * Commits the offsets. Throws {@link BrokerError} if the coordinator rejects one of them; the others may still be
+   * committed.
+   */
   async commit(
     offsets: readonly OffsetToCommit[],
     options: { readonly timeoutMs?: number } = {},
@@ -91,7 +97,7 @@ export class Commits {
     positions.onCommitted(offsets.filter((one) => !refusedKeys.has(keyOf(one))));
     const [first] = refused;
     if (first === undefined) return;
-    // The coordinator has raised the epoch while the commit was on its way (KIP-848).
+    // Retries with the new member epoch if the coordinator raised it while the commit was in flight (KIP-848).
     if (first.errorCode === ErrorCode.STALE_MEMBER_EPOCH) {
       await membership.refreshEpoch?.();
       const isNewer = membership.losses === losses && membership.generationId > generationId;
@@ -103,7 +109,7 @@ export class Commits {
     throw new BrokerError(`commit the offset of ${keyOf(first)} for group "${groupId}"`, first.errorCode);
   }
 
-  /** The next commit contains everything again, so nothing is lost yet. */
+  /** Only logs a failed commit. Nothing is lost yet, because the next commit includes all uncommitted offsets again. */
   #onRefusal(error: unknown): void {
     const { logger } = this.#parts.cluster.options;
     const isRebalancing = error instanceof BrokerError && error.code === ErrorCode.REBALANCE_IN_PROGRESS;

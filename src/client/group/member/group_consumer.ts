@@ -50,7 +50,8 @@ export class GroupConsumer {
   readonly #commits: Commits;
   #topics: readonly string[];
   /**
-   * `#news` counts the calls of {@link rejoin}. `#toldNews` is that count at the time of the last JoinGroup request.
+   * `#news` counts the calls of {@link rejoin}, and `#toldNews` is its value at the last JoinGroup request. If they
+   * differ, the member must join again.
    */
   #news = 0;
   #toldNews = 0;
@@ -59,7 +60,10 @@ export class GroupConsumer {
    */
   #firstCounts: ReadonlyMap<string, number> | null = null;
   #owned: TopicPartitions = NO_PARTITIONS;
-  /** The value of the membership's `losses` when the current partitions were assigned. */
+  /**
+   * The value of `Membership.losses` when the current partitions were assigned. A different value means that the member
+   * has lost them.
+   */
   #lossesSeen = 0;
   #joining: Promise<void> | null = null;
   #joined: Joined | null = null;
@@ -77,7 +81,8 @@ export class GroupConsumer {
   #topicsDueMs = Infinity;
   #running: Promise<unknown> = Promise.resolve();
   /**
-   * Whether the consumer is waiting. If false, its caller or its listener is working, and that work has a time limit.
+   * True while the consumer waits for records. Otherwise its caller or listener is processing, which may take at most
+   * the rebalance timeout.
    */
   #isIdle = false;
   #lastIdleMs: number;
@@ -212,10 +217,13 @@ export class GroupConsumer {
     await this.#commits.commit(offsets ?? this.#positions.uncommitted());
   }
 
-  /** The member and its processed offsets, for a transaction. Throws {@link BrokerError} when it is not in the group. */
+  /**
+   * Returns the member's identity and its uncommitted offsets, for a commit in a transaction. Throws
+   * {@link BrokerError} if the member is not in the group.
+   */
   progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
-    // A generation alone is not enough: the member may have joined again, but still hold the positions of partitions
-    // that it has lost.
+    // Checks `#isMember` and not only the generation. After a rejoin the member has a valid generation, but may still
+    // hold positions of partitions that it has lost.
     if (!this.#isMember) throw notAMember(this.#options.groupId);
     return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
   }
@@ -265,7 +273,10 @@ export class GroupConsumer {
     if (this.#isMember) this.#wakeAt(Math.min(this.#commits.runIfDue(), this.#watchTopicsIfDue()));
   }
 
-  /** Joins when needed, and applies the result. Partitions that the member keeps are read meanwhile. */
+  /**
+   * Joins the group when needed, and applies the new assignment. In a cooperative rebalance, reading continues during
+   * the join.
+   */
   async #followGroup(): Promise<void> {
     const { rejoinReason, isCooperative, losses } = this.#membership;
     if (this.#joined?.losses !== losses) this.#joined = null;
@@ -316,7 +327,10 @@ export class GroupConsumer {
     });
   }
 
-  /** An unreachable cluster is an error only at the start; later, brokers may come back. */
+  /**
+   * Handles a failed join. Retries a temporary error until the outage timeout, but only if the member has joined
+   * before. An error in the first join is thrown.
+   */
   async #onJoinError(): Promise<void> {
     const error = this.#joinError;
     this.#joinError = null;
@@ -403,12 +417,16 @@ export class GroupConsumer {
     }
   }
 
-  /** The leader may be any client, and may know fewer or more topics than exist. */
+  /**
+   * Filters an assignment down to subscribed partitions that exist. The group leader may be any client, and its
+   * metadata may differ from this member's.
+   */
   async #existing(assigned: TopicPartitions): Promise<TopicPartitions> {
     const places = flatten(assigned).filter(({ topic }) => this.#topics.includes(topic));
     const exists = ({ topic, partition }: TopicPartition) =>
       this.#cluster.known(topic)?.partitions[partition] !== undefined;
-    // New partitions need fresh metadata, because a topic may have been created again since this member last read it.
+    // Refreshes the metadata when new partitions are assigned, because their topic may have been recreated since this
+    // member last read it.
     const hasNew = minus(assigned, this.#owned).size > 0;
     if (this.#firstCounts === null || hasNew || !places.every(exists)) {
       const retries = new Retries(this.#cluster.options, { timeoutMs: METADATA_WAIT_MS });
@@ -431,7 +449,7 @@ export class GroupConsumer {
     this.#drop(partitions);
   }
 
-  /** The member was removed from the group: its partitions are lost, and it can no longer commit. */
+  /** Drops all partitions without a commit and calls `onLost`, after the member was removed from the group. */
   async #lose(): Promise<void> {
     this.#lossesSeen = this.#membership.losses;
     const lost = this.#owned;
@@ -452,7 +470,10 @@ export class GroupConsumer {
     return this.#membership.generationId !== NO_GENERATION && this.#membership.losses === this.#lossesSeen;
   }
 
-  /** Lets the leader check for new partitions if the check is due. Returns when the next check is due. */
+  /**
+   * If this member is the group leader and the check is due, checks for new partitions. Returns the time of the next
+   * check.
+   */
   #watchTopicsIfDue(): number {
     if (this.#nowMs() < this.#topicsDueMs) return this.#topicsDueMs;
     this.#topicsDueMs = this.#nowMs() + this.#options.metadataMaxAgeMs;
@@ -462,7 +483,10 @@ export class GroupConsumer {
     return this.#topicsDueMs;
   }
 
-  /** The next fetched records, or null when something else must be done first. */
+  /**
+   * Waits for the next fetched records. Returns null if the consumer must first handle something else, such as a
+   * rebalance or a commit.
+   */
   async #read(): Promise<FetchedRecords | null> {
     if (this.#ready === null && this.#readError === null) {
       this.#fetchNext();
@@ -480,7 +504,9 @@ export class GroupConsumer {
     return fetched;
   }
 
-  /** Waits for the fetcher, at most once at a time; the result wakes {@link #read}. */
+  /**
+   * Starts waiting for the fetcher's next records, unless a wait is already running. The result wakes {@link #read}.
+   */
   #fetchNext(): void {
     if (this.#isReading) return;
     this.#isReading = true;
@@ -493,7 +519,10 @@ export class GroupConsumer {
     });
   }
 
-  /** Keeps a single timer, for the earliest due time. The timer is set again for later times after it fires. */
+  /**
+   * Schedules a wake-up at `dueMs`, unless an earlier one is already scheduled. Later times are scheduled again after
+   * that wake-up.
+   */
   #wakeAt(dueMs: number): void {
     if (dueMs >= this.#wakeAtMs || this.#closed) return;
     this.#wakeTimer?.cancel();

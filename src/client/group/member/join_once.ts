@@ -1,4 +1,4 @@
-/** Joins a group for a caller that sends heartbeats and commits itself, as over HTTP. */
+/** Joins a group on behalf of a caller that sends its own heartbeats and commits, such as an HTTP client. */
 
 import type { Cluster } from "../../cluster.ts";
 import { encodeSubscription, NO_GENERATION, type TopicPartitions } from "../consumer_protocol.ts";
@@ -13,7 +13,7 @@ export interface JoinOnceOptions extends MembershipOptions {
   readonly memberId: string;
 }
 
-/** A member in a generation of its group. */
+/** The result of joining a group: the member's id, generation and assignment. */
 export interface GroupSeat {
   readonly memberId: string;
   readonly generationId: number;

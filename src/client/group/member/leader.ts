@@ -13,7 +13,7 @@ export class Leader {
     this.#cluster = cluster;
   }
 
-  /** Finds the partition counts of all topics, which {@link whatChanged} compares with later counts. */
+  /** Records the partition counts of the members' topics, so that {@link whatChanged} can detect changes later. */
   async watch(members: readonly AssignorMember[]): Promise<void> {
     const topics = new Set(members.flatMap(({ subscription }) => [...subscription.topics]));
     this.#counts = await this.#count(topics);

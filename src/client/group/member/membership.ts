@@ -1,7 +1,6 @@
 /**
- * One member of a group, on the protocol level: joins and syncs, sends heartbeats, learns about rebalances and its
- * own removal, and leaves. It does not know what the member reads. KIP-62, KIP-345, KIP-394, KIP-559, KIP-800,
- * KIP-814.
+ * One member of a group that uses the classic protocol. It joins and syncs, sends heartbeats, detects rebalances and
+ * its own removal, and leaves. It does not read records. KIP-62, KIP-345, KIP-394, KIP-559, KIP-800, KIP-814.
  */
 
 import { DecodeError, messageOf } from "../../../core/errors.ts";
@@ -30,20 +29,20 @@ import {
 import type { CoordinatorClient } from "../coordinator_client.ts";
 import type { MembershipOptions } from "./options.ts";
 
-/** The part of a membership that depends on the member: its subscription and assignments. */
+/** The callbacks with which a join gets the member's subscription and, in the group leader, the assignments. */
 export interface MemberVoice {
-  /** The member's subscription, in case `assignor` is chosen; requested for each attempt. */
+  /** Returns the encoded subscription that the member offers for `assignor`. Called for each join attempt. */
   metadataFor(assignor: Assignor): Uint8Array;
   /** Called in the leader: assigns partitions to members. */
   assign(assignor: Assignor, members: readonly AssignorMember[]): Promise<Assignments>;
   /**
-   * Called instead of the assignment in a leader that has restarted, because its group keeps the existing assignment
-   * (KIP-814).
+   * Called instead of `assign` in a static group leader that has restarted, because the group then keeps its existing
+   * assignment (KIP-814).
    */
   watch?(members: readonly AssignorMember[]): Promise<void>;
 }
 
-/** A generation that the member is part of. */
+/** The result of a successful join: the member's assignment in the new generation. */
 export interface Joined {
   readonly assignor: Pick<Assignor, "name">;
   readonly assigned: TopicPartitions;
@@ -52,7 +51,7 @@ export interface Joined {
   readonly losses: number;
 }
 
-/** A membership as a consumer uses it, in either protocol. */
+/** The interface through which a consumer uses its group membership, for both the classic and the consumer protocol. */
 export interface GroupMembership extends
   Pick<
     Membership,
@@ -68,9 +67,9 @@ export interface GroupMembership extends
     | "stopJoining"
     | "leave"
   > {
-  /** The consumer now reads the partitions of the last join, and no others. */
+  /** Called when the consumer has applied the last assignment, so that it reads exactly those partitions. */
   onReconciled?(): void;
-  /** Resolves when {@link generationId} is the member's current epoch. */
+  /** Fetches the member's current epoch from the coordinator, and stores it in {@link generationId}. */
   refreshEpoch?(): Promise<void>;
 }
 
@@ -78,7 +77,10 @@ export interface MembershipParts {
   readonly cluster: Cluster;
   readonly coordinator: CoordinatorClient;
   readonly options: MembershipOptions;
-  /** Whether the member still processes records. If not, heartbeats must stop keeping its partitions assigned to it. */
+  /**
+   * Whether the consumer is still processing records. If not, the member leaves the group, so that its partitions are
+   * reassigned.
+   */
   readonly isAlive: () => boolean;
   /** Called when the member must join again, or has failed. */
   readonly onAttention: () => void;
@@ -99,7 +101,9 @@ export class Membership {
   #generationId = NO_GENERATION;
   #rejoinReason: string | null = "first join";
   #failure: Error | null = null;
-  /** The timer for the next heartbeat; while the member is leaving, the timer for the end of its wait. */
+  /**
+   * The timer for the next heartbeat. While the member is leaving, it is the timeout of the pending SyncGroup instead.
+   */
   #timer: Timer | null = null;
   #losses = 0;
   #left = false;
@@ -112,12 +116,12 @@ export class Membership {
     this.#memberId = parts.memberId ?? "";
   }
 
-  /** Empty until the coordinator has assigned one. */
+  /** The member id; empty until the coordinator has assigned one. */
   get memberId(): string {
     return this.#memberId;
   }
 
-  /** The member's generation; -1 when it is in none, or was removed. */
+  /** The member's generation; -1 if it has not joined yet, or was removed from the group. */
   get generationId(): number {
     return this.#generationId;
   }
@@ -176,7 +180,9 @@ export class Membership {
     throw new NetworkError("closed", `join group "${this.#parts.options.groupId}": the member is leaving`);
   }
 
-  /** Handles the error code of a request that this class did not send itself. */
+  /**
+   * Handles a membership error code, including one from a request that another class sent, such as an offset commit.
+   */
   onErrorCode(code: number): void {
     switch (code) {
       case ErrorCode.REBALANCE_IN_PROGRESS:
@@ -192,9 +198,8 @@ export class Membership {
   }
 
   /**
-   * Cancels a join attempt that waits for other members; the attempt then rejects. An attempt that only waits for the
-   * leader's assignment gets some time to finish, because the group accepts no commit until it does. Call this only
-   * before leaving.
+   * Cancels a running join; call this only before leaving. A JoinGroup that waits for other members is aborted at once.
+   * A SyncGroup gets some time to finish, because the group accepts no commit until it does.
    */
   stopJoining(): void {
     const { coordinator, cluster } = this.#parts;
@@ -240,8 +245,10 @@ export class Membership {
   }
 
   /**
-   * Sends JoinGroup. The response arrives when all members have joined, which may take the whole rebalance timeout.
-   * Meanwhile the request is resent after each request timeout, because the coordinator may have lost power and been
+   * Sends JoinGroup. The response arrives only when all members have joined, which may take the whole rebalance
+   * timeout.
+   *
+   * Meanwhile the request is resent after each request timeout, because the coordinator may have crashed and been
    * replaced. Resending is safe: the coordinator identifies the member by its id, and responds to the last request.
    */
   #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
@@ -343,7 +350,10 @@ export class Membership {
     return null;
   }
 
-  /** The leader may be any client: an assignment that cannot be read is empty. */
+  /**
+   * Decodes this member's assignment. Invalid bytes count as an empty assignment, because the group leader may be any
+   * client.
+   */
   #readAssignment(bytes: Uint8Array, assignor: Assignor): TopicPartitions {
     try {
       const assigned = decodeAssignment(bytes);
@@ -414,7 +424,10 @@ export class Membership {
   }
 }
 
-/** A member whose metadata cannot be read subscribes to nothing. */
+/**
+ * Decodes one member of a JoinGroup response. If its metadata is invalid, the member is treated as subscribing to
+ * nothing.
+ */
 function memberOf({ memberId, groupInstanceId, metadata }: JoinResponse["members"][number]): AssignorMember {
   try {
     return { memberId, groupInstanceId, subscription: decodeSubscription(metadata) };

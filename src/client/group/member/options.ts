@@ -13,7 +13,7 @@ export interface MembershipOptions {
   readonly groupInstanceId: string | null;
   /** The assignors in order of preference. The group uses an assignor that all its members support. */
   readonly assignors: readonly (AssignorName | Assignor)[];
-  /** The session timeout: without a heartbeat for so long the member is removed, in milliseconds. */
+  /** The member is removed from the group if it sends no heartbeat for this long, in milliseconds. */
   readonly sessionTimeoutMs: number;
   /** How long members may take to join again, in milliseconds; also the longest time between two polls. */
   readonly rebalanceTimeoutMs: number;
@@ -31,15 +31,18 @@ export const defaultMembershipOptions: Omit<MembershipOptions, "groupId"> = {
 /** Notified of changes to a member's partitions, between two polls. The next poll waits for the returned promise. */
 export interface RebalanceListener {
   /**
-   * The member is about to join again, and keeps its partitions until {@link onAssigned} or {@link onRevoked}. Commits
-   * in between may be rejected, because the generation can end at any time.
+   * Called before the member joins again. It keeps its partitions until {@link onAssigned} or {@link onRevoked}.
+   * Commits in between may be rejected, because the generation can end at any time.
    */
   onJoining?(): void | Promise<void>;
-  /** The member's new partitions. */
+  /** Called with the partitions that were newly assigned to the member. */
   onAssigned?(partitions: TopicPartitions): void | Promise<void>;
-  /** Partitions that other members will get; offsets can still be committed. */
+  /** Called with the partitions that the member is about to give up. Their offsets can still be committed. */
   onRevoked?(partitions: TopicPartitions): void | Promise<void>;
-  /** Partitions that other members may already have; offsets can no longer be committed. */
+  /**
+   * Called with the partitions that the member has lost. Other members may already own them, so their offsets can no
+   * longer be committed.
+   */
   onLost?(partitions: TopicPartitions): void | Promise<void>;
 }
 
@@ -47,10 +50,14 @@ export interface RebalanceListener {
 export interface GroupConsumerOptions extends MembershipOptions {
   readonly topics: readonly string[];
   /**
-   * With "consumer" (KIP-848) the coordinator determines the assignor, the session timeout and the heartbeat interval.
+   * The group protocol. With "consumer" (KIP-848), the coordinator determines the assignor, the session timeout and the
+   * heartbeat interval.
    */
   readonly protocol: "classic" | "consumer";
-  /** The start position for partitions without a committed offset; new partitions are read from their start. */
+  /**
+   * The start position for partitions without a committed offset. Partitions that are created after the first join are
+   * read from their start instead.
+   */
   readonly startAt: Position;
   /** The interval of automatic commits, in milliseconds. With null, the caller must commit. */
   readonly autoCommitIntervalMs: number | null;

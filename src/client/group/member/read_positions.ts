@@ -40,7 +40,10 @@ export class ReadPositions {
     return this.#partitions.get(keyOf(place))?.position;
   }
 
-  /** The leader epoch of the last record before the position; undefined as for {@link position}. */
+  /**
+   * Returns the leader epoch of the last record before the {@link position}; undefined if the member does not own the
+   * partition.
+   */
   leaderEpoch(place: TopicPartition): number | undefined {
     return this.#partitions.get(keyOf(place))?.leaderEpoch;
   }
@@ -54,8 +57,8 @@ export class ReadPositions {
   }
 
   /**
-   * Advances the position and returns true if these are the next records of a partition that the member owns. Only then
-   * does the caller get them.
+   * Advances a partition's position past `fetched` and returns true. Returns false if the member does not own the
+   * partition, or the records do not start at its position; they must then be dropped.
    */
   give(fetched: FetchedRecords): boolean {
     const progress = this.#partitions.get(keyOf(fetched));
@@ -65,7 +68,7 @@ export class ReadPositions {
     return true;
   }
 
-  /** The records below `offset` have been processed. */
+  /** Marks a partition's records below `offset` as processed. */
   process(place: TopicPartition, offset: number): void {
     const progress = this.#partitions.get(keyOf(place));
     if (progress !== undefined && offset <= progress.position) progress.processed = offset;
@@ -80,7 +83,7 @@ export class ReadPositions {
     return found;
   }
 
-  /** These offsets are committed now. */
+  /** Records that these offsets were committed. */
   onCommitted(offsets: readonly OffsetToCommit[]): void {
     for (const { topic, partition, offset } of offsets) {
       const progress = this.#partitions.get(keyOf({ topic, partition }));

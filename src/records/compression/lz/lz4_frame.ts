@@ -18,7 +18,7 @@ const UNCOMPRESSED_BIT = 0x80000000;
 const HEADER_BYTES = 7;
 const BLOCK_BYTES = 65536;
 const HISTORY_BYTES = 65535;
-/** Version 1, independent blocks; blocks of at most 64 KiB. */
+/** The frame header that the writer uses: format version 1, with independent blocks of at most 64 KiB. */
 const FLAGS = 0x60;
 const BLOCK_DESCRIPTOR = 0x40;
 
@@ -28,7 +28,7 @@ interface FrameDescriptor {
   readonly contentBytes: number | null;
   readonly contentChecksum: boolean;
   readonly maxBlockBytes: number;
-  /** Where the first block begins. */
+  /** The position after the frame descriptor, where the first block begins. */
   readonly endAt: number;
 }
 
@@ -39,7 +39,7 @@ export function lz4Decompress(bytes: Uint8Array, maxOutputBytes: number): Uint8A
   return output.bytes();
 }
 
-/** Decompresses all frames in `bytes` into `output`, a block a step. Throws DecompressError. */
+/** Decompresses all frames in `bytes` into `output`, and yields after each block. Throws DecompressError. */
 export function* lz4Steps(bytes: Uint8Array, output: Output): Generator<void, void> {
   let at = 0;
   do {
@@ -128,18 +128,18 @@ function readBlock(
   const before = output.buffer.subarray(Math.max(startedAt, output.length - HISTORY_BYTES), output.length);
   const block = lz4DecompressBlock(bytes, at, at + size, {
     history: frame.blocksIndependent ? null : before,
-    // Each byte of a block expands to at most 255 bytes, so small input never claims much memory.
+    // Each byte of a block expands to at most 255 bytes. This bound keeps a small input from allocating much memory.
     maxBytes: Math.min(frame.maxBlockBytes, size * 255, output.room),
   });
   output.append(block, 0, block.length);
 }
 
-/** `bytes` as one frame of independent 64 KiB blocks. */
+/** Compresses `bytes` into one LZ4 frame of independent 64 KiB blocks. */
 export function lz4Compress(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return finish(lz4CompressSteps(bytes));
 }
 
-/** {@link lz4Compress}, a block a step. */
+/** Like {@link lz4Compress}, but yields after each block. */
 export function* lz4CompressSteps(bytes: Uint8Array): Generator<void, Uint8Array<ArrayBuffer>> {
   const blocks = Math.ceil(bytes.length / BLOCK_BYTES);
   const target = new Uint8Array(HEADER_BYTES + bytes.length + (blocks + 1) * 4);

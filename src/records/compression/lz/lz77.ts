@@ -1,16 +1,18 @@
 /**
- * Snappy elements and LZ4 blocks, compressed and decompressed in WebAssembly (lz77.wat says how). Input and output are
- * copied in and out, one block at a time, so that the module's memory stays small.
+ * Compresses and decompresses snappy elements and LZ4 blocks in WebAssembly (see lz77.wat). Data is copied to and from
+ * the module one block at a time, so that the module's memory stays small.
  */
 
 import { bomb, corrupt } from "../errors.ts";
 import { TABLE_BYTES, WASM_BASE64 } from "./lz77_wasm.ts";
 
-/** Copies may overshoot their range by this much. */
+/** Padding after each buffer, because the WebAssembly copy loops may overrun their range by this many bytes. */
 const SLACK_BYTES = 64;
 const INPUT_AT = TABLE_BYTES + SLACK_BYTES;
 const PAGE_BYTES = 65536;
-/** A module with more memory is dropped after use, because WebAssembly memory never shrinks. */
+/**
+ * The WebAssembly instance is discarded after use if its memory exceeds this size, because that memory never shrinks.
+ */
 const MAX_REUSED_MEMORY_BYTES = 4 * 1024 * 1024;
 /** The module's memory is limited to this size, because its loops use signed pointers. */
 const MAX_MEMORY_BYTES = 1 << 30;
@@ -18,7 +20,7 @@ const MAX_MEMORY_BYTES = 1 << 30;
 const MAX_TABLE_BITS = 14;
 const MIN_TABLE_BITS = 8;
 
-/** How much a step of {@link snappyElementSteps} decompresses, or a little more. */
+/** The approximate number of output bytes per step of {@link snappyElementSteps}. */
 const STEP_BYTES = 1024 * 1024;
 
 /** The return value of the decompressors for malformed input. */
@@ -44,7 +46,7 @@ interface Module {
     historyAt: number,
     pauseAt: number,
   ) => number;
-  /** Where the output of the last {@link snappyDecompress} ended. */
+  /** The end position of the output of the last {@link snappyDecompress} call. */
   readonly reached: WebAssembly.Global<"i32">;
 }
 
@@ -64,12 +66,12 @@ function instantiate(): Instance {
   return { module, bytes: new Uint8Array(module.memory.buffer as ArrayBuffer) };
 }
 
-/** The module that all calls use, with at least `byteLength` bytes of memory. */
+/** Returns the shared WebAssembly instance, with at least `byteLength` bytes of memory. */
 function moduleWith(codec: string, byteLength: number): Instance {
   return grown(kept ??= instantiate(), codec, byteLength);
 }
 
-/** `instance` with at least `byteLength` bytes of memory, as `bytes`. */
+/** Grows the memory of `instance` to at least `byteLength` bytes, and updates its `bytes` view. */
 function grown(instance: Instance, codec: string, byteLength: number): Instance {
   const { memory } = instance.module;
   const missing = byteLength - instance.bytes.length;
@@ -84,7 +86,7 @@ function release(): void {
   if (kept !== undefined && kept.bytes.length > MAX_REUSED_MEMORY_BYTES) kept = undefined;
 }
 
-/** The position of the output after an input of `inputBytes`. */
+/** Returns the position of the output in the module's memory. The output follows an input of `inputBytes` bytes. */
 function outputAt(inputBytes: number): number {
   return INPUT_AT + inputBytes + SLACK_BYTES;
 }
@@ -102,20 +104,26 @@ function compressBlock(codec: "lz4" | "snappy", source: Uint8Array, from: number
   return bytes.subarray(out, run(INPUT_AT, INPUT_AT + length, out, 32 - tableBits));
 }
 
-/** `source` from `from` to `to`, at most 64 KiB, as one LZ4 block: a view that is valid until the next call. */
+/**
+ * Compresses the range `from` to `to` of `source` (at most 64 KiB) into one LZ4 block. The returned view is valid until
+ * the next call.
+ */
 export function lz4CompressBlock(source: Uint8Array, from: number, to: number): Uint8Array {
   return compressBlock("lz4", source, from, to);
 }
 
-/** `source` from `from` to `to`, at most 64 KiB, as snappy elements: a view that is valid until the next call. */
+/**
+ * Compresses the range `from` to `to` of `source` (at most 64 KiB) into snappy elements. The returned view is valid
+ * until the next call.
+ */
 export function snappyCompressBlock(source: Uint8Array, from: number, to: number): Uint8Array {
   return compressBlock("snappy", source, from, to);
 }
 
 /**
- * Decompresses the LZ4 block in `source` from `from` to `to`: a view that is valid until the next call. Matches may
- * refer to `history`, the preceding output. Throws DecompressError when the block is malformed, or has more than
- * `maxBytes`.
+ * Decompresses the LZ4 block in the range `from` to `to` of `source`. The returned view is valid until the next call.
+ * Matches may refer to `history`, the preceding output. Throws DecompressError if the block is malformed or its output
+ * exceeds `maxBytes`.
  */
 export function lz4DecompressBlock(
   source: Uint8Array,
@@ -137,8 +145,8 @@ export function lz4DecompressBlock(
 }
 
 /**
- * Decompresses the snappy elements in `source` from `from` to `to` into `target`, which they must fill exactly, in steps of
- * about a millisecond. Throws DecompressError when they do not.
+ * Decompresses the snappy elements in the range `from` to `to` of `source` into `target`, in steps of about a
+ * millisecond. Throws DecompressError unless the output fills `target` exactly.
  */
 export function* snappyElementSteps(
   source: Uint8Array,
@@ -148,7 +156,8 @@ export function* snappyElementSteps(
 ): Generator<void, void> {
   const out = outputAt(to - from);
   const size = out + target.length + SLACK_BYTES;
-  // Work with several steps gets its own instance, because other calls use the shared module between two steps.
+  // A decompression that takes several steps gets its own WebAssembly instance, because other calls may use the shared
+  // instance between two steps.
   const { module, bytes } = target.length > STEP_BYTES
     ? grown(instantiate(), "snappy", size)
     : moduleWith("snappy", size);

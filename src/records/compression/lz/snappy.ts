@@ -9,14 +9,20 @@ import { bomb, corrupt } from "../errors.ts";
 import { snappyCompressBlock, snappyElementSteps } from "./lz77.ts";
 import { Output } from "../output.ts";
 
-/** 0x82 "SNAPPY" 0, then version 1 and compatible version 1, as int32. */
+/**
+ * The header of a xerial stream: the magic bytes 0x82 "SNAPPY" 0, then the version (1) and the compatible version (1)
+ * as int32.
+ */
 const HEADER = Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0, 0, 0, 0, 1, 0, 0, 0, 1);
 const MAGIC_BYTES = 8;
-/** How much Java's stream puts in a chunk. */
+/** The uncompressed size of a chunk, as in Java's snappy stream. */
 const CHUNK_BYTES = 32768;
-/** An int32, the varint of a length up to {@link CHUNK_BYTES}, and the worst-case growth of a chunk. */
+/**
+ * The maximum overhead per chunk: its int32 size, the varint of a length up to {@link CHUNK_BYTES}, and the worst-case
+ * growth of the data.
+ */
 const CHUNK_OVERHEAD_BYTES = 4 + 3 + 32 + CHUNK_BYTES / 6;
-/** The densest element, a copy of 64 bytes, takes three bytes. */
+/** Upper bound of snappy's compression ratio. At best, a three-byte element expands to 64 bytes. */
 const MAX_RATIO = 22;
 
 function beginsStream(bytes: Uint8Array, at: number): boolean {
@@ -57,8 +63,8 @@ function* rawSteps(bytes: Uint8Array, from: number, to: number, output: Output):
 }
 
 /**
- * The decompressed size of the raw snappy from `from` to `to`; throws when that size is impossible or exceeds
- * `maxBytes`.
+ * Reads the decompressed size from the start of raw snappy data. Throws if that size is impossible for the input or
+ * exceeds `maxBytes`.
  */
 function readPreamble(
   bytes: Uint8Array,
@@ -81,12 +87,12 @@ function readPreamble(
   throw corrupt("snappy", "the length prefix is malformed");
 }
 
-/** `bytes` as a xerial stream, the only form that every Java client reads. */
+/** Compresses `bytes` into a xerial stream, the only snappy format that every Java client reads. */
 export function snappyCompress(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return finish(snappyCompressSteps(bytes));
 }
 
-/** {@link snappyCompress}, a chunk a step. */
+/** Like {@link snappyCompress}, but yields after each chunk. */
 export function* snappyCompressSteps(bytes: Uint8Array): Generator<void, Uint8Array<ArrayBuffer>> {
   const chunks = Math.ceil(bytes.length / CHUNK_BYTES);
   const target = new Uint8Array(HEADER.length + bytes.length + Math.ceil(chunks * CHUNK_OVERHEAD_BYTES));

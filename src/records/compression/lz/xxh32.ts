@@ -17,7 +17,7 @@ function round(lane: number, word: number): number {
   return Math.imul(rotateLeft((lane + Math.imul(word, PRIME_2)) | 0, 13), PRIME_1);
 }
 
-/** How much is hashed in a step. */
+/** The number of bytes hashed per step. */
 const STEP_BYTES = 1024 * 1024;
 
 /** The hash (seed 0) of `bytes` from `from` to `to`, as an unsigned 32-bit number. */
@@ -25,7 +25,7 @@ export function xxh32(bytes: Uint8Array, from = 0, to: number = bytes.length): n
   return finish(xxh32Steps(bytes, from, to));
 }
 
-/** {@link xxh32} in steps of about a millisecond. */
+/** Like {@link xxh32}, but yields about once per millisecond. */
 export function* xxh32Steps(bytes: Uint8Array, from: number, to: number): Generator<void, number> {
   let at = from;
   let hash = PRIME_5;

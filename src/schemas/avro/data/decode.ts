@@ -93,7 +93,10 @@ function integerCopier(type: PrimitiveType): Copy {
   };
 }
 
-/** Plain bytes are written as one character per byte, as in Avro's own JSON. */
+/**
+ * Returns the decoder for a bytes or fixed type. Without a logical type, each byte becomes one character, as in Avro's
+ * JSON encoding.
+ */
 function bytesCopier(type: PrimitiveType | FixedType): Copy {
   const readable = readableBytes(type);
   return (reader, output) => {
@@ -102,14 +105,17 @@ function bytesCopier(type: PrimitiveType | FixedType): Copy {
   };
 }
 
-/** Returns where the bytes of the string begin. */
+/** Copies a string to the output, and returns the start position of its bytes in the input. */
 function copyString(reader: ByteReader, output: JsonOutput): number {
   const from = reader.take(readLength(reader, output));
   output.string(reader.bytes, from, reader.position);
   return from;
 }
 
-/** Reads the blocks of an array or map. A negative count is followed by the block's size, for readers that skip it. */
+/**
+ * Returns the decoder for an array or map, which Avro encodes in blocks. A negative item count is followed by the
+ * block's size in bytes, which this decoder ignores.
+ */
 function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
   return (reader, output) => {
     output.json(isMap ? "{" : "[");
@@ -128,7 +134,10 @@ function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
   };
 }
 
-/** The fields are prepared lazily, when the first value is read, because they may refer to the record itself. */
+/**
+ * Returns the decoder for a record. The field decoders are created on first use, because a field may refer to the
+ * record itself.
+ */
 function recordCopier(type: RecordType): Copy {
   let fields:
     | readonly { readonly name: string; readonly label: string; readonly copy: Copy }[]

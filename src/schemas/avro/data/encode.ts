@@ -1,4 +1,4 @@
-/** From JSON to Avro's binary encoding (specification 1.12, "Binary Encoding"). */
+/** Converts JSON to Avro's binary encoding (specification 1.12, "Binary Encoding"). */
 
 import { ByteWriter } from "../../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../../core/errors.ts";
@@ -12,10 +12,10 @@ import { bothReadings, describe, type ScalarType, storedOf } from "./scalars.ts"
 import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
 import { choicesOf, closestChoice, defaultChoice, givenFields } from "./unions.ts";
 
-/** The maximum length of a list of names in a message, in characters. */
+/** The maximum length of a list of names in an error message, in characters. */
 const MAX_SHOWN = 100;
 
-/** The bytes for a JSON text. Throws {@link SchemaError} when it does not match the type. */
+/** Encodes a JSON text in Avro's binary encoding. Throws {@link SchemaError} if the JSON does not match `type`. */
 export function encode(type: AvroType, json: string): Uint8Array {
   let value: unknown;
   try {
@@ -32,7 +32,10 @@ class Encoder {
   readonly writer = new ByteWriter();
   readonly #path = new Path();
 
-  /** `isDefault` for a default value in the schema, which has neither union branches nor readable forms. */
+  /**
+   * Encodes one value. `isDefault` is true for a default value from the schema, which never names a union branch or
+   * uses the readable form of a logical type.
+   */
   value(type: AvroType, value: unknown, isDefault: boolean): void {
     if (type.kind === "record") return this.#record(type, value, isDefault);
     if (type.kind === "union") return this.#union(type, value, isDefault);

@@ -8,27 +8,30 @@ import { parseMoment } from "../../../core/text/moment.ts";
 import { javaUuid } from "../../../core/bytes/uuid.ts";
 import type { FixedType, PrimitiveType } from "../types.ts";
 
-/** The stored value as JSON. */
+/** Converts between the stored value of a logical type and its human-readable JSON form, such as a date string. */
 export interface Readable<Stored> {
   /**
-   * Null when there is no readable form, such as for a day after the year 9999; the stored value is shown then.
-   * `onInvalid` gets the reason why a value is invalid for the type.
+   * Returns the readable form of `stored`, or null if it has none (such as a date after the year 9999). The caller then
+   * shows the raw value. Calls `onInvalid` with the reason if the value is invalid for the type.
    */
   show(stored: Stored, onInvalid?: (reason: string) => void): unknown;
-  /** Null when the value is not in a readable form. */
+  /** Parses a readable form into the stored value. Returns null if `value` is not in that form. */
   read(value: unknown): Stored | null;
 }
 
 const DAY_MS = 86_400_000;
-/** The maximum number of digits: a value with a corrupt length would take minutes to print. */
+/**
+ * The maximum number of digits of a decimal. Without a limit, a value with a corrupt length could take minutes to
+ * print.
+ */
 const MAX_DIGITS = 1000;
 
-/** The readable form of an int or long type; null if its values are plain numbers. */
+/** Returns the converter for an int or long with a date or time logical type; null for a plain number. */
 export function readableNumber(type: PrimitiveType): Readable<Long> | null {
   return NUMBERS.get(`${type.kind} ${type.attributes.get("logicalType")}`) ?? null;
 }
 
-/** The readable form of a bytes or fixed type; null if its values are plain bytes. */
+/** Returns the converter for a bytes or fixed type with the logical type uuid or decimal; null for plain bytes. */
 export function readableBytes(type: PrimitiveType | FixedType): Readable<Uint8Array> | null {
   const name = type.attributes.get("logicalType");
   const size = type.kind === "fixed" ? type.size : null;
@@ -56,7 +59,7 @@ const UUID: Readable<Uint8Array> = {
   },
 };
 
-/** `digits` is the number of digits in the fraction of a second. */
+/** Returns the converter for a time-of-day type. `digits` is the number of fractional digits of a second. */
 function time(digits: number): Readable<Long> {
   const { show } = timestamp(digits, "");
   return {
@@ -96,14 +99,17 @@ const NUMBERS: ReadonlyMap<string, Readable<Long>> = new Map([
   ]),
 ]);
 
-/** The ISO form of a timestamp in the years 0 to 9999. */
+/** Formats Unix milliseconds in ISO 8601. Returns null outside the years 0 to 9999. */
 function dateOf(ms: number): string | null {
   const date = new Date(ms);
   const year = date.getUTCFullYear();
   return year >= 0 && year <= 9999 ? date.toISOString() : null;
 }
 
-/** A timestamp as fractions of a second since 1970; null when it is invalid, or more precise than the type. */
+/**
+ * Parses a timestamp into the number of units since 1970, where a unit is 10^-`digits` seconds. Returns null if the
+ * text is invalid or more precise than the unit.
+ */
 function countOf(text: string, digits: number): Long | null {
   const fraction = /[.,](\d{1,9})/.exec(text)?.[1] ?? "";
   const ms = parseMoment(fraction === "" ? text : text.replace(/[.,]\d{1,9}/, ""));
@@ -113,7 +119,7 @@ function countOf(text: string, digits: number): Long | null {
   return count === BigInt.asIntN(64, count) ? toLong(count) : null;
 }
 
-/** `size` is that of a fixed type. */
+/** Returns the converter for a decimal. `size` is the byte length of a fixed type, or null for a bytes type. */
 function decimal(precision: number, scale: number, size: number | null): Readable<Uint8Array> {
   return {
     show(bytes, onInvalid) {

@@ -8,7 +8,7 @@ import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveTyp
 
 export type ScalarType = PrimitiveType | EnumType | FixedType;
 
-/** The name of a type in messages. */
+/** Describes a type for an error message. */
 export function describe(type: AvroType): string {
   if (type.kind === "union") return type.branches.map(describe).join(" or ");
   const logical = type.attributes.get("logicalType");
@@ -19,8 +19,8 @@ export function describe(type: AvroType): string {
 }
 
 /**
- * The stored form of a JSON value; undefined when it does not match the type. Defaults in a schema never have a
- * readable form.
+ * Converts a JSON value to the value that Avro stores. Returns undefined if it does not match `type`. With `isDefault`,
+ * the readable forms of logical types are not accepted, because schema defaults never use them.
  */
 export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
   switch (type.kind) {
@@ -43,7 +43,7 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
       return isTooLarge ? undefined : stored;
     }
     case "string":
-      // JSON escapes can express characters that UTF-8 cannot encode.
+      // Rejects unpaired surrogates: JSON escapes can express them, but UTF-8 cannot encode them.
       return typeof value === "string" && value.isWellFormed() ? value : undefined;
     case "enum":
       return typeof value === "string" && type.symbols.includes(value) ? value : undefined;
@@ -59,8 +59,8 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
 }
 
 /**
- * A string for a decimal can be read as digits or, as in Avro's own JSON, as one byte per character. Returns both
- * values, or null if the string is not ambiguous.
+ * Detects an ambiguous string for a decimal: it can be read as digits or, as in Avro's JSON encoding, as one byte per
+ * character. Returns both values, or null if the string is not ambiguous.
  */
 export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
@@ -71,7 +71,7 @@ export function bothReadings(type: ScalarType, value: unknown): readonly [string
   return digits && bytes && isValid && digits !== bytes ? [digits, bytes] : null;
 }
 
-/** The shortest number that becomes the same float. */
+/** Returns the number with the fewest digits that rounds to the same 32-bit float. */
 export function shortestFloat(float: number): number {
   if (float === 0) return float;
   // The search can start at 6 digits: a float has at least that precision, and trailing zeros are not printed.

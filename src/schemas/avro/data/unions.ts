@@ -9,7 +9,7 @@ import { storedOf } from "./scalars.ts";
 import { type AvroType, type Field, nameOf, type RecordType, type UnionType } from "../types.ts";
 
 export interface Choice {
-  /** The place of the branch in the union. */
+  /** The index of the branch in the union. */
   readonly index: number;
   /** The value without the name of the branch. */
   readonly value: unknown;
@@ -56,17 +56,20 @@ export function isAlwaysPlain(union: UnionType, index: number): boolean {
     const looksNamed = fields.length === 1 && union.branches.some((one) => nameOf(one) === fields[0]!.name);
     return !looksNamed && isPlain(union, index, Object.fromEntries(fields.map(({ name }) => [name, null])));
   }
-  // Only numbers and strings can match two different types.
+  // Only numbers and strings can match more than one branch. `isShared` identifies the types that accept such values.
   const isShared = (type: AvroType) => !["null", "boolean", "array", "map", "record"].includes(type.kind);
   return !isShared(branch) || union.branches.filter(isShared).length === 1;
 }
 
-/** The default of a field names no branch: the first matching branch applies. */
+/**
+ * Chooses the union branch for a field's default value. A default does not name its branch, so the first matching
+ * branch is used.
+ */
 export function defaultChoice(union: UnionType, value: unknown): Choice {
   return { index: union.branches.findIndex((branch) => isValidDefault(branch, value)), value };
 }
 
-/** Whether a value looks like the type. Nested values are checked when it is encoded. */
+/** Whether the top level of `value` matches `type`. Nested values are checked later, during encoding. */
 function mayBe(type: AvroType, value: unknown): boolean {
   switch (type.kind) {
     case "array":

@@ -27,7 +27,7 @@ export function compareArrays(writer: Fields, reader: Fields, compare: Compare):
 }
 
 interface Parts {
-  /** The schema for all items of a list; in a tuple it allows anything. */
+  /** The schema for all items of a list. It is `true` (allows anything) for a tuple. */
   readonly items: Subschema;
   readonly tuple: Members;
   /** The schema of the items after a tuple. */
@@ -37,7 +37,7 @@ interface Parts {
 function partsOf(schema: Fields): Parts {
   const first = schema["prefixItems"] as readonly Subschema[] | undefined;
   const items = schema["items"] as Subschema | undefined ?? true;
-  // `additionalItems` has no effect on a list, but other registries still compare the keyword.
+  // `additionalItems` has no effect on a list. It is compared anyway, because other registries compare it.
   const additionalItems = first === undefined ? schema["additionalItems"] as Subschema ?? true : items;
   const named = new Map((first ?? []).map((item, index) => [`${index}`, item]));
   return {

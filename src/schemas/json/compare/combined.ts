@@ -27,7 +27,10 @@ function compareInOrder(writer: Combined, reader: Combined, compare: Compare): F
   return writer.parts.flatMap((part, index) => compare(part, reader.parts[index]!));
 }
 
-/** With a single part, all of these keywords mean the same. */
+/**
+ * Whether the change from the writer's keyword (`allOf`, `anyOf` or `oneOf`) to the reader's keyword is compatible.
+ * With a single subschema, all three keywords mean the same.
+ */
 function isSameOrWider(writer: Combined, reader: Combined): boolean {
   const [isSingle, willBeSingle] = [writer.parts.length === 1, reader.parts.length === 1];
   return writer.criterion === reader.criterion || reader.criterion === "anyOf" ||
@@ -35,16 +38,19 @@ function isSameOrWider(writer: Combined, reader: Combined): boolean {
     willBeSingle && writer.criterion === "allOf";
 }
 
-/** Counts how many parts can be paired with distinct counterparts. Uses Kuhn's algorithm for a maximum matching. */
+/**
+ * Counts how many subschemas in `before` can each be paired with a different compatible subschema in `after`. Uses
+ * Kuhn's algorithm for a maximum matching.
+ */
 function pairUp(
   before: readonly Subschema[],
   after: readonly Subschema[],
   fits: (part: Subschema, other: Subschema) => boolean,
 ): number {
-  /** For each part of the reader, the matching part of the writer. */
+  /** Maps the index of each reader subschema to the index of the writer subschema paired with it. */
   const taken = new Map<number, number>();
   const findFor = (index: number, seen: Set<number>): boolean => {
-    // Starts the search at the same index, because most parts have their counterpart there.
+    // Starts the search at the subschema's own index, because its counterpart is usually in the same position.
     for (let offset = 0; offset < after.length; offset++) {
       const place = (index + offset) % after.length;
       if (seen.has(place) || !fits(before[index]!, after[place]!)) continue;

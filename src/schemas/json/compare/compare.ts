@@ -1,4 +1,7 @@
-/** Whether one schema can read data of another, by the rules that Confluent documents for its registry. */
+/**
+ * Checks whether one JSON Schema can read data written with another, by the rules that Confluent documents for its
+ * registry.
+ */
 
 import type { Incompatibility } from "../../schema.ts";
 import type { Definitions, Subschema } from "../unify.ts";
@@ -11,7 +14,7 @@ import { compareNumbers, compareStrings, compareValues } from "./scalars.ts";
 import { Pairs } from "../../pairs.ts";
 import { type Shape, Shapes } from "./shapes.ts";
 
-/** How deeply comparisons may nest before one is postponed. */
+/** The maximum recursion depth. Deeper comparisons are postponed, to avoid a stack overflow. */
 const MAX_DEPTH = 200;
 
 /** Two schemas whose comparison is postponed, and the findings so far. */
@@ -105,7 +108,8 @@ class Comparison {
     }
     if (writer.kind === "enum" && reader.kind === "enum") return compareValues(writer, reader);
     if (writer.kind === "not" && reader.kind === "not") {
-      // The reader must not reject more values than the writer did.
+      // Compares the negated schemas in the opposite direction, because the reader's `not` must not reject more values
+      // than the writer's.
       this.#opposite ??= new Comparison(this.#reader, this.#writer, this);
       const isSame = this.#opposite.compare(reader.schema, writer.schema).length === 0;
       return isSame ? NOTHING : finding("NOT_TYPE_EXTENDED", "not");

@@ -1,6 +1,6 @@
-/** Explanations of the rules. */
+/** Human-readable explanations of the JSON Schema compatibility rules. */
 
-/** Keyed by the suffix of a rule's name; the first match wins. */
+/** The description of each rule, keyed by the suffix of the rule's name. The first match wins. */
 const DESCRIPTIONS: readonly (readonly [end: string, description: string])[] = [
   ["ADDED_TO_OPEN_CONTENT_MODEL", "the writer schema allows anything, and the reader schema does not"],
   [
@@ -34,7 +34,7 @@ const DESCRIPTIONS: readonly (readonly [end: string, description: string])[] = [
   ["", "the reader schema allows less than the writer schema"],
 ];
 
-/** A sentence about a rule that was broken. */
+/** Returns a sentence that explains the violation of `rule` at `path`. */
 export function describe(rule: string, path: string): string {
   const [, description] = DESCRIPTIONS.find(([end]) => rule.endsWith(end))!;
   return `At '${path}' ${description}`;

@@ -1,11 +1,14 @@
-/** The findings of a comparison, by the rules that Confluent documents for its registry. */
+/**
+ * The incompatibilities found when comparing two JSON Schemas, and helpers that report them under Confluent's rule
+ * names.
+ */
 
 import type { Fields, Subschema } from "../unify.ts";
 
 export interface Finding {
-  /** The rule, by the name that clients know. */
+  /** The name of the violated rule, as Confluent's registry reports it. */
   readonly rule: string;
-  /** The location relative to the two compared schemas: steps separated by `/`. */
+  /** The location of the incompatibility within the compared schemas, as a path with `/` separators. */
   readonly path: string;
 }
 
@@ -20,14 +23,14 @@ export function finding(rule: string, path = ""): Findings {
   return [{ rule, path }];
 }
 
-/** The same findings, relative to a parent schema that has the compared schemas at `path`. */
+/** Prefixes the path of each finding with `path`, so that the findings are relative to the parent schema. */
 export function below(path: string, findings: Findings): Findings {
   return findings.map((found) => ({ ...found, path: found.path === "" ? path : `${path}/${found.path}` }));
 }
 
 /**
- * Compares limits. For example, `maxLength` has the rules MAX_LENGTH_ADDED and MAX_LENGTH_DECREASED. For keywords with
- * `min` in their name, the rule ends in INCREASED instead.
+ * Reports limits that the reader schema adds or tightens. For example, `maxLength` gives MAX_LENGTH_ADDED or
+ * MAX_LENGTH_DECREASED, and `minLength` gives MIN_LENGTH_ADDED or MIN_LENGTH_INCREASED.
  */
 export function compareLimits(writer: Fields, reader: Fields, keywords: readonly string[]): Findings {
   return keywords.flatMap((keyword) => {
@@ -57,7 +60,7 @@ export function compareRest<Keyword extends string>(
   return finding(`${ruleName(keyword)}_${after === false ? "REMOVED" : "NARROWED"}`, keyword);
 }
 
-/** `maxLength` is MAX_LENGTH in the names of rules. */
+/** Converts a keyword to its form in rule names, such as `maxLength` to MAX_LENGTH. */
 function ruleName(keyword: string): string {
   return keyword.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
 }

@@ -1,6 +1,7 @@
 /**
- * Compares the members of objects and lists. A schema defines some members by name or index, and the others by a
- * common schema. So each member has a schema on both sides, and the rules depend on which side names it.
+ * Compares the properties of objects and the items of arrays. A schema lists some members by name or index, and has a
+ * fallback schema for all others. So every member has a schema for both reader and writer. The rule that applies
+ * depends on which of the two lists the member.
  */
 
 import type { Subschema } from "../unify.ts";
@@ -8,11 +9,11 @@ import { below, type Compare, finding, type Findings } from "./finding.ts";
 
 export interface Members {
   readonly named: ReadonlyMap<string, Subschema>;
-  /** The schema of unnamed members. */
+  /** Returns the fallback schema for a member that is not in `named`. */
   readonly other: (name: string) => Subschema;
 }
 
-/** `noun` is the first word of the rules. */
+/** Compares each member that the writer or the reader lists. `noun` is the first word of the reported rule names. */
 export function compareMembers(
   writer: Members,
   reader: Members,

@@ -51,18 +51,21 @@ function propertiesOf(schema: Fields): Properties {
 /** Reports properties that a reader requires and the writer could leave out. */
 function compareNeed(name: string, writer: Properties, reader: Properties): Findings {
   const schema = reader.named.get(name);
-  // The reader uses the default of a missing property.
+  // A required property with a default is compatible, because the reader uses the default if the property is missing.
   if (schema === undefined || (typeof schema === "object" && "default" in schema)) return NOTHING;
   if (writer.named.has(name)) {
     return writer.needed.has(name) ? NOTHING : finding("REQUIRED_ATTRIBUTE_ADDED", `required/${name}`);
   }
-  // If the writer allows any other property, the added property has already been reported.
+  // If the writer allows arbitrary additional properties, `compareMembers` has already reported this added property.
   return writer.other(name) === true
     ? NOTHING
     : finding("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", `properties/${name}`);
 }
 
-/** Compares the properties and schemas that an object needs when it has a certain property. */
+/**
+ * Compares `dependentRequired` and `dependentSchemas`: the constraints that apply only when an object has a certain
+ * property.
+ */
 function compareDependents(writer: Fields, reader: Fields, compare: Compare): Findings {
   const names = entriesOf<Names>(writer, "dependentRequired");
   const schemas = entriesOf<Subschema>(writer, "dependentSchemas");

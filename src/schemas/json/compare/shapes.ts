@@ -1,6 +1,6 @@
 /**
- * Splits a schema for comparison into one kind of constraint at a time. A schema with constraints of several kinds
- * becomes an `allOf` of schemas with one kind each, and a list of types becomes an `anyOf`.
+ * Splits a schema into parts with one kind of constraint each, so that the parts can be compared separately. A schema
+ * with several kinds of constraint becomes an `allOf`, and a list of types becomes an `anyOf`.
  */
 
 import { KEYWORDS, TYPES } from "../keywords.ts";
@@ -22,7 +22,7 @@ export type Shape =
 const ANY: Shape = { kind: "any" };
 const NONE: Shape = { kind: "none" };
 
-/** Keywords that each make a schema of their own. */
+/** Each of these keywords is split off into a separate subschema for comparison. */
 const STANDALONE_KEYWORDS = ["$ref", "enum", "const", "allOf", "anyOf", "oneOf", "not", "if"];
 
 export class Shapes {
@@ -73,7 +73,7 @@ export class Shapes {
   }
 }
 
-/** Combines the parts, without duplicates. */
+/** Builds an `allOf`, `anyOf` or `oneOf` shape from `parts`, without duplicates. */
 function combined(criterion: Criterion, parts: readonly Subschema[]): Shape {
   const byText = new Map(parts.map((part) => [sortedJson(part), part]));
   return { kind: "combined", criterion, parts: [...byText.values()] };
@@ -87,7 +87,7 @@ function partsOf(schema: Fields): Fields[] {
     const typed = types.map((type) => ofType(schema, type));
     return [...parts, typed.length > 1 ? { anyOf: typed } : typed[0]!];
   }
-  // Without a type, the keywords show which type the schema is about.
+  // The schema has no `type`, so the types are inferred from its keywords.
   const groups = new Set(
     Object.keys(schema).map((name) => KEYWORDS[name]?.group).filter((group) => group !== undefined),
   );

@@ -13,14 +13,14 @@ import {
 import { parseOptions, setOptions } from "./option_parser.ts";
 import { escapeBytes, type Tokens, unescapeBytes, unescapeString } from "./tokens.ts";
 
-/** The types that have no declaration. */
+/** Protobuf's built-in scalar types, by name. */
 export const SCALARS: ReadonlyMap<string, Type> = new Map(
   Object.entries(ScalarType).flatMap(([name, type]) =>
     typeof type === "number" ? [[name.toLowerCase(), type as number]] : []
   ),
 );
 const NO_KEYS = ["double", "float", "bytes"];
-/** One above the highest allowed field number, and one above the highest enum value. */
+/** The exclusive upper bounds of field numbers and of enum values. */
 export const MAX_FIELD_END = 0x2000_0000;
 export const MAX_ENUM_END = 0x8000_0000;
 
@@ -66,14 +66,17 @@ function parseLabel(
   return true;
 }
 
-/** Only after all declarations are parsed is it known whether a named type is a message or an enum. */
+/**
+ * Sets the type of a field. A named type is assumed to be a message for now; whether it is an enum is known only after
+ * all declarations are parsed.
+ */
 function setType(field: FieldDescriptorProto, name: string): void {
   const scalar = SCALARS.get(name);
   field.type = scalar ?? Type.MESSAGE;
   if (scalar === undefined) field.typeName = name;
 }
 
-/** The name, the number and the options. */
+/** Parses the part of a field after its type: the name, the number and the options. */
 function parseRest(tokens: Tokens, field: FieldDescriptorProto): void {
   field.name = tokens.take("name", "the name of a field");
   parseNumberAndOptions(tokens, field);
@@ -91,7 +94,7 @@ function parseNumberAndOptions(tokens: Tokens, field: FieldDescriptorProto): voi
     const text = value.startsWith('"') ? value.slice(1, -1) : value;
     if (first!.namePart === "json_name") field.jsonName = unescapeString(text);
     else if (first!.namePart !== "default") return true;
-    // A default of bytes stays escaped in a descriptor.
+    // A descriptor stores the default value of a bytes field in escaped form.
     else {field.defaultValue = field.type === Type.BYTES
         ? escapeBytes(unescapeBytes(text))
         : unescapeString(text);}

@@ -1,4 +1,4 @@
-/** Removes differences between schemas that mean the same. */
+/** Normalizes Protobuf schemas, so that equivalent schemas print as the same text. */
 
 import { clone, isMessage } from "@bufbuild/protobuf";
 import {
@@ -16,8 +16,8 @@ import { parseFile } from "./parser.ts";
 import { printFile } from "./print.ts";
 
 /**
- * Sorts the fields, values and options of a schema. Messages keep their order, because clients refer to them by
- * index. Types must have their full names.
+ * Returns a copy of a schema with its fields, enum values and options sorted. Messages keep their order, because
+ * clients refer to them by index. The type names in `resolved` must be fully qualified.
  */
 export function normalize(resolved: FileDescriptorProto): FileDescriptorProto {
   const file = clone(FileDescriptorProtoSchema, resolved);

@@ -11,7 +11,7 @@ import type { Tokens } from "./tokens.ts";
 /** How deeply messages may be nested, in a schema and in the value of an option. */
 export const MAX_DEPTH = 64;
 
-/** The types of descriptors and of their options. */
+/** A registry of the types in Protobuf's descriptor.proto, including the option messages. */
 export const DESCRIPTORS = createRegistry(file_google_protobuf_descriptor);
 
 export interface WrittenOption {
@@ -24,7 +24,7 @@ interface NamePart {
   readonly isExtension: boolean;
 }
 
-/** `(my.option).part = VALUE`, without the surrounding syntax. */
+/** Parses one option assignment, such as `(my.option).part = VALUE`. */
 export function parseOption(tokens: Tokens): WrittenOption {
   const name: NamePart[] = [];
   do {
@@ -62,14 +62,14 @@ export function setOptions(
   element.options = create(type, { uninterpretedOption, ...mapEntry && { mapEntry } });
 }
 
-/** A number or a name, such as that of an enum's value. */
+/** Parses a number or an identifier, such as an enum value, with an optional sign. */
 function parseWord(tokens: Tokens): string {
   const sign = tokens.accept("-") ? "-" : (tokens.accept("+"), "");
   return sign +
     (tokens.isNextKind("name") ? tokens.take("name", "a value") : tokens.take("number", "a value"));
 }
 
-/** A value in Protobuf's text format, in the canonical layout. */
+/** Parses a value in Protobuf's text format and returns it in the canonical layout. */
 function parseValue(tokens: Tokens, depth: number): string {
   if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
   if (tokens.isNextKind("string")) return `"${tokens.string("a value")}"`;
@@ -86,7 +86,7 @@ function parseValue(tokens: Tokens, depth: number): string {
   return `{\n${indent(parseFields(tokens, end, depth))}}`;
 }
 
-/** The fields of a message in text format, up to the symbol that ends it. */
+/** Parses the fields of a message in text format, up to the closing symbol `end`. */
 function parseFields(tokens: Tokens, end: string, depth: number): string {
   const fields: string[] = [];
   while (!tokens.accept(end)) {
@@ -97,7 +97,7 @@ function parseFields(tokens: Tokens, end: string, depth: number): string {
   return fields.join(",\n");
 }
 
-/** The name of a field and the colon after it, which is optional for messages. */
+/** Parses a field name and the colon after it. The colon is optional before a message value. */
 function parseFieldName(tokens: Tokens): NamePart {
   const isExtension = tokens.accept("[");
   let name = isExtension ? tokens.path("the name of a field") : tokens.take("name", "the name of a field");
@@ -109,7 +109,7 @@ function parseFieldName(tokens: Tokens): NamePart {
   return { namePart: name, isExtension };
 }
 
-/** Options that are written as a message in text format. */
+/** Parses an options message in Protobuf's text format into a list of options. */
 export function parseTextOptions(tokens: Tokens): WrittenOption[] {
   const options: WrittenOption[] = [];
   while (!tokens.isNextKind("end")) {

@@ -22,13 +22,16 @@ interface Options extends Message {
   mapEntry?: boolean;
 }
 
-/** An element with options, and its scope. */
+/** A schema element that can have options, with the scope in which its names are resolved. */
 interface Holder {
   readonly scope: string;
   readonly of: Message & { options?: Options | undefined } & Partial<Pick<DescriptorProto, "extension">>;
 }
 
-/** Adds the interpreted options to a schema, except undeclared ones. The text stays as well. */
+/**
+ * Interprets the textual options of a schema and sets the matching descriptor fields. Skips undeclared options. The
+ * textual form is kept as well.
+ */
 export function interpretOptions(file: FileDescriptorProto, registry: Registry): void {
   for (const { scope, of: { options } } of holdersIn(file)) {
     if (options === undefined) continue;
@@ -39,13 +42,14 @@ export function interpretOptions(file: FileDescriptorProto, registry: Registry):
           mergeFromText(DESCRIPTORS.getMessage(options.$typeName)!, options, text, { registry });
         }
       } catch {
-        // The registry that wrote the schema may know more options than this one.
+        // Ignores an option that cannot be interpreted. The schema may come from another registry that knows more
+        // options.
       }
     }
   }
 }
 
-/** An option in the text format of Protobuf; null where an extension is not declared. */
+/** Formats an option in Protobuf's text format. Returns null if the option uses an undeclared extension. */
 function textOf(
   { name, identifierValue }: UninterpretedOption,
   scope: string,
@@ -62,7 +66,7 @@ function textOf(
   return `${parts.join(" { ")}: ${identifierValue}${" }".repeat(parts.length - 1)}`;
 }
 
-/** A copy of a schema with interpreted options only, as in the descriptors of other programs. */
+/** Returns a copy of a schema with its options in interpreted form only, as other programs expect in a descriptor. */
 export function withMeaning(file: FileDescriptorProto, declared: Registry): FileDescriptorProto {
   const copy = clone(FileDescriptorProtoSchema, file);
   for (const { of } of holdersIn(copy)) setOptions(of, of.options?.uninterpretedOption ?? []);

@@ -30,7 +30,7 @@ import { Tokens, unescapeString } from "./tokens.ts";
 
 type Place = Pick<FieldPlace, "fields" | "messages" | "oneofIndex">;
 
-/** Throws {@link SchemaError}. */
+/** Parses the text of a .proto file. Throws {@link SchemaError} for a syntax error. */
 export function parseFile(text: string): FileDescriptorProto {
   return new Parser(new Tokens(text)).file();
 }
@@ -76,7 +76,10 @@ class Parser {
     return statement;
   }
 
-  /** Parses statements until `isEnd`. Returns the options; `parse` is called for everything else. */
+  /**
+   * Parses statements until `isEnd` returns true, and returns the `option` statements. Calls `parse` for every other
+   * statement.
+   */
   #statements(isEnd: () => boolean, parse: () => void): WrittenOption[] {
     const options: WrittenOption[] = [];
     while (!isEnd()) {
@@ -121,7 +124,8 @@ class Parser {
   #messageBody(message: DescriptorProto, depth: number): void {
     const tokens = this.#tokens;
     if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
-    // Generated messages come last, because clients refer to nested messages by index.
+    // Collects generated messages (map entries and groups) separately and appends them last, because clients refer to
+    // nested messages by index.
     const place: Place = { fields: message.field, messages: [] };
     const scope = { ...place, types: message.nestedType, enums: message.enumType, fields: message.extension };
     const options = this.#block(() => {
@@ -169,7 +173,10 @@ class Parser {
     message.extensionRange.push(...ranges);
   }
 
-  /** `1, 4 to 9, 20 to max`, with both ends inclusive. `limit` is one above the highest number. */
+  /**
+   * Parses ranges such as `1, 4 to 9, 20 to max`. Both ends are inclusive. `limit` is the exclusive upper bound of the
+   * numbers.
+   */
   #ranges(limit: number): { readonly start: number; readonly end: number }[] {
     const tokens = this.#tokens;
     const ranges: { start: number; end: number }[] = [];

@@ -1,4 +1,7 @@
-/** Prints a schema like Confluent's registry: without comments, in its order and with its white space. */
+/**
+ * Prints a Protobuf schema exactly as Confluent's registry does: without comments, and with the same element order and
+ * white space.
+ */
 
 import { isFieldSet } from "@bufbuild/protobuf";
 import { protoCamelCase } from "@bufbuild/protobuf/reflect";
@@ -22,7 +25,7 @@ import { escapeString } from "./tokens.ts";
 
 const SCALAR_NAMES: ReadonlyMap<Type, string> = new Map([...SCALARS].map(([name, type]) => [type, name]));
 
-/** An element with options from `option_parser.ts`. */
+/** A schema element with options in the textual form that `option_parser.ts` produces. */
 interface WithOptions {
   readonly options?: { readonly uninterpretedOption: readonly UninterpretedOption[] } | undefined;
 }
@@ -115,7 +118,7 @@ class Printer {
     return field.proto3Optional || (isProto2 && !isInOneof(field)) ? "optional " : "";
   }
 
-  /** Extensions, grouped by the message that they extend. */
+  /** Prints extension fields, in one `extend` block for each extended message. */
   #extensions(fields: readonly FieldDescriptorProto[], inline: Inline): string[] {
     const groups = new Map<string, string[]>(fields.map(({ extendee }) => [extendee, []]));
     for (const field of fields) groups.get(field.extendee)!.push(this.#field(field, inline));
@@ -123,15 +126,15 @@ class Printer {
   }
 }
 
-/** By the numbers of `SymbolVisibility`. */
+/** The keyword prefix for each `SymbolVisibility` value, indexed by its number. */
 const VISIBILITIES = ["", "local ", "export "];
 
-/** The messages that are printed inline at their field, by name. */
+/** The generated messages (groups and map entries) that are printed as part of their field, keyed by name. */
 type Inline = ReadonlyMap<string, DescriptorProto>;
 
 /**
- * Finds the messages to print inline: groups and map entries. Clients count map entries when they index nested
- * messages, so an entry that is followed by other messages must keep its position.
+ * Finds the messages to print as part of their field: groups and map entries. A map entry that precedes an ordinary
+ * message is excluded. It must keep its position, because clients count map entries when they index nested messages.
  */
 function inlineMessages(
   messages: readonly DescriptorProto[],
@@ -206,7 +209,7 @@ function optionLines(of: WithOptions): string[] {
   return optionTexts(of).map((option) => `option ${option};\n`);
 }
 
-/** Options between brackets, with a space in front. */
+/** Formats options as ` [a = 1]`, with a leading space. Returns "" for an empty list. */
 function optionList(options: readonly string[]): string {
   if (options.length < 2) return options.length === 0 ? "" : ` [${options[0]}]`;
   return ` [\n${indent(options.join(",\n"))}]`;
@@ -229,7 +232,7 @@ function fieldOptions(field: FieldDescriptorProto): string[] {
   return options;
 }
 
-/** Puts lines between braces, with a blank line between lines of different kinds. */
+/** Prints groups of lines between braces, with a blank line between the groups. */
 function block(kinds: readonly (readonly string[])[]): string {
   const text = kinds.filter((lines) => lines.length > 0).map((lines) => indent(lines.join(""))).join("\n");
   return text === "" ? "{}\n" : `{\n${text}}\n`;

@@ -1,4 +1,4 @@
-/** Cuts the text of a .proto file into tokens. */
+/** Splits the text of a .proto file into tokens. */
 
 import { Buffer } from "node:buffer";
 import { SymbolVisibility } from "@bufbuild/protobuf/wkt";
@@ -7,12 +7,12 @@ import { SchemaError } from "../../schema.ts";
 
 interface Token {
   readonly kind: "name" | "number" | "string" | "symbol" | "end";
-  /** The text as written; for a string the part between the quotes, valid in double quotes. */
+  /** The token as written. For a string, this is the text between the quotes, escaped for use in double quotes. */
   readonly text: string;
 }
 
 const END: Token = { kind: "end", text: "" };
-/** How much of a token a message quotes, in characters. */
+/** The maximum length of a token quoted in an error message, in characters. */
 const QUOTED_LENGTH = 100;
 const SPACE = /[\s\ufeff]*/y;
 const DECLARATION = /\s*(?:message|enum)\s+\w/y;
@@ -42,14 +42,17 @@ export class Tokens {
     return this.#next.kind === kind;
   }
 
-  /** Takes the next token if it is this name or symbol. */
+  /** Consumes the next token if it is the name or symbol `text`. Returns whether it did. */
   accept(text: string): boolean {
     const isIt = this.isNext(text);
     if (isIt) this.#next = this.#read();
     return isIt;
   }
 
-  /** Takes `export` or `local` in front of a declaration (edition 2024). Elsewhere these are names. */
+  /**
+   * Consumes the keyword `export` or `local` before a declaration (edition 2024). Elsewhere, these words are ordinary
+   * names.
+   */
   visibility(): SymbolVisibility {
     DECLARATION.lastIndex = this.#at;
     if (!(this.isNext("export") || this.isNext("local")) || !DECLARATION.test(this.#text)) {
@@ -64,7 +67,9 @@ export class Tokens {
     if (!this.accept(text)) this.fail(`"${text}"`);
   }
 
-  /** Reads the next token, which must be of this kind. `wanted` describes its meaning. */
+  /**
+   * Consumes the next token, which must be of type `kind`. `wanted` describes the expected token in the error message.
+   */
   take(kind: Token["kind"], wanted: string): string {
     const { text } = this.#next;
     if (this.#next.kind !== kind) this.fail(wanted);
@@ -72,14 +77,14 @@ export class Tokens {
     return text;
   }
 
-  /** Adjacent strings are concatenated. */
+  /** Consumes a string literal. Adjacent literals are concatenated. */
   string(wanted: string): string {
     let text = this.take("string", wanted);
     while (this.isNextKind("string")) text += this.take("string", wanted);
     return text;
   }
 
-  /** A dotted name, with an optional leading dot. */
+  /** Consumes a dotted name, with an optional leading dot. */
   path(wanted: string): string {
     let path = this.accept(".") ? "." : "";
     path += this.take("name", wanted);
@@ -87,7 +92,7 @@ export class Tokens {
     return path;
   }
 
-  /** A whole number, with its sign. */
+  /** Consumes an integer, with an optional minus sign. */
   integer(wanted: string): number {
     const sign = this.accept("-") ? -1 : 1;
     const text = this.take("number", wanted);
@@ -120,7 +125,7 @@ export class Tokens {
     return this.fail("a string that ends on the same line");
   }
 
-  /** Passes over white space and comments. */
+  /** Skips white space and comments. */
   #skipGap(): void {
     for (;;) {
       SPACE.lastIndex = this.#at;
@@ -142,7 +147,7 @@ function inDoubleQuotes(literal: string): string {
 const ESCAPE = /\\(?:[xX]([\da-fA-F]{1,2})|([0-7]{1,3})|u([\da-fA-F]{4})|U([\da-fA-F]{8})|(.))/gs;
 const ESCAPED: Readonly<Record<string, number>> = { a: 7, b: 8, t: 9, n: 10, v: 11, f: 12, r: 13 };
 
-/** The value of a string, from the text between its quotes. */
+/** Replaces the escape sequences in the content of a string literal. */
 export function unescapeString(text: string): string {
   return text.includes("\\") ? new TextDecoder().decode(unescapeBytes(text)) : text;
 }
@@ -162,7 +167,7 @@ export function unescapeBytes(text: string): Uint8Array {
   return Buffer.from(unescaped, "latin1");
 }
 
-/** The text of a string between double quotes. */
+/** Escapes a string for use between double quotes. */
 export function escapeString(value: string): string {
   // deno-lint-ignore no-control-regex
   return value.replace(/[\x00-\x1f\x7f"\\]/g, (char) => {

@@ -9,10 +9,10 @@ const ANSWER_MS = 10_000;
 
 export interface ProviderQuestion {
   readonly url: string;
-  /** What is requested, for error messages: "a token". */
+  /** A description of the requested resource for error messages, such as "a token". */
   readonly wanted: string;
   readonly maxBytes: number;
-  /** Method, headers and body, unless it is a plain GET. */
+  /** The method, headers and body of the request. Omitted for a plain GET. */
   readonly request?: RequestInit;
   /**
    * The JAAS entry whose `ssl.*` options configure the trusted certificates, as in Kafka. Null selects the runtime's
@@ -49,7 +49,10 @@ export async function askProvider(
   }
 }
 
-/** The key store and trust store of a JAAS entry. Rejects with `UsageError`. */
+/**
+ * Loads the key store and trust store that the `ssl.*` options of a JAAS entry configure. Rejects with `UsageError` if
+ * they are invalid.
+ */
 async function credentialsOf(
   jaas: JaasEntry | null,
   disk: Pick<Platform["disk"], "readFile">,

@@ -13,7 +13,7 @@ import type { CheckToken } from "./oauth_bearer.ts";
 export interface TokenRules {
   /** The accepted audiences; any when empty. */
   readonly audiences: readonly string[];
-  /** Null for any. */
+  /** The required issuer; null accepts any issuer. */
   readonly issuer: string | null;
   readonly clockSkewSeconds: number;
   /** The claim with the principal's name. */
@@ -27,14 +27,17 @@ export interface KeySource {
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly refreshMs: number;
   /**
-   * The back-off after the first failure; it doubles up to `maxBackoffMs`, which is also the interval after a
-   * success.
+   * The back-off after the first failed fetch. It doubles up to `maxBackoffMs`, which is also the minimum wait after a
+   * successful fetch.
    */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
 }
 
-/** Only asymmetric signatures: with others, public keys would be enough to forge a token. */
+/**
+ * The accepted signature algorithms. All are asymmetric, because with a symmetric algorithm the public key would be
+ * enough to forge a token.
+ */
 const ALGORITHMS = [
   ...["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"],
   ...["ES256", "ES384", "ES512", "EdDSA", "Ed25519"],
@@ -59,7 +62,7 @@ export function signedTokens(rules: TokenRules, source: KeySource): CheckToken {
     try {
       return await verify(await keys.get());
     } catch (error) {
-      // The provider may have new keys.
+      // If no cached key matches the token, fetches the keys again, because the provider may have rotated them.
       if (!(error instanceof errors.JWKSNoMatchingKey) || !keys.mayFetch) throw error;
       return await verify(await keys.fetch());
     }
@@ -117,7 +120,7 @@ function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
   return { principal: { type: "User", name }, expiresAtMs: Math.floor(payload.exp! * 1000) };
 }
 
-/** The cached keys. */
+/** Caches the identity provider's public keys (JWKS), and limits how often they are fetched. */
 class Keys {
   readonly #source: KeySource;
   #set: JSONWebKeySet | null = null;
@@ -130,13 +133,17 @@ class Keys {
   }
 
   /**
-   * Whether enough time has passed since the last fetch. Otherwise every token with a made-up key would cause a fetch.
+   * Whether enough time has passed since the last fetch. This rate limit prevents a fetch for every token that names an
+   * unknown key.
    */
   get mayFetch(): boolean {
     return this.#source.clock.monotonicMs() - this.#askedMs >= this.#waitMs;
   }
 
-  /** While the provider does not respond, the old keys stay in use. */
+  /**
+   * Returns the keys, and fetches them first if they are due for a refresh. If the fetch fails, the cached keys stay in
+   * use.
+   */
   async get(): Promise<JSONWebKeySet> {
     const { clock, refreshMs } = this.#source;
     const known = this.#set;

@@ -9,7 +9,7 @@ export type CheckToken = (token: string) => Promise<SaslLogin>;
 
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 const PAIR = /^([A-Za-z]+)=([\x21-\x7e \t\r\n]+)$/;
-/** The response to an invalid token. The client confirms it with one byte, and then the login fails. */
+/** The server's challenge for an invalid token. The client acknowledges it with one byte, and then the login fails. */
 const INVALID_TOKEN = '{"status":"invalid_token"}';
 
 export function oauthBearerExchange(check: CheckToken): SaslExchange {
@@ -40,7 +40,10 @@ export function oauthBearerExchange(check: CheckToken): SaslExchange {
   };
 }
 
-/** Parses `n,a=USER,^Aauth=Bearer TOKEN^Aname=value^A^A`; a string describes the error. */
+/**
+ * Parses the client's first message, `n,a=USER,^Aauth=Bearer TOKEN^Aname=value^A^A`. Returns an error message if it is
+ * malformed.
+ */
 function parseFirst(text: string): { readonly actAs: string; readonly token: string } | string {
   const parts = text.split("\x01");
   const header = /^n,(?:a=([^,\0]*))?,$/.exec(parts[0]!);

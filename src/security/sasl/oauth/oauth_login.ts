@@ -1,6 +1,6 @@
 /**
- * The client side of OAUTHBEARER: a token from the identity provider (client credentials, RFC 6749), from a file, or,
- * for tests, an unsigned one. Options and configs have Kafka's names (KIP-255, KIP-768).
+ * The client side of OAUTHBEARER. The token comes from the identity provider (client credentials, RFC 6749) or from a
+ * file. For tests, an unsigned token can be generated. Options and configs have Kafka's names (KIP-255, KIP-768).
  */
 
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
@@ -13,9 +13,9 @@ import { askProvider } from "./identity_provider.ts";
 import type { JaasEntry } from "../jaas.ts";
 import { toBase64 } from "../scram/scram_messages.ts";
 
-/** The source of tokens. */
+/** The settings that tell a client where to get OAuth tokens. */
 export interface TokenSettings {
-  /** `sasl.oauthbearer.token.endpoint.url`: https:, http: or file: */
+  /** The URL in `sasl.oauthbearer.token.endpoint.url`. Its scheme is https, http or file. */
   readonly url: string | null;
   readonly clientId: string | null;
   readonly clientSecret: string | null;
@@ -25,10 +25,10 @@ export interface TokenSettings {
 const MAX_ANSWER_BYTES = 64 * 1024;
 /** The fraction of a token's lifetime after which the token is renewed. */
 const RENEWED_AFTER = 0.8;
-/** How long the old token stays in use after a failed renewal, in milliseconds, unless it expires. */
+/** The delay before a failed token renewal is retried, in milliseconds. The old token stays in use until it expires. */
 const RETRY_MS = 10_000;
 
-/** Null when the settings have no source of tokens. */
+/** Creates an OAUTHBEARER login. Returns null if the settings specify no source of tokens. */
 export function oauthLogin(
   settings: TokenSettings,
   jaas: JaasEntry | null,
@@ -38,7 +38,10 @@ export function oauthLogin(
   return retrieve === null ? null : bearerLogin(retrieve, platform);
 }
 
-/** Logs in with the tokens of `retrieve`. A JWT is reused for most of its lifetime, other tokens for one login. */
+/**
+ * Creates an OAUTHBEARER login that gets its tokens from `retrieve`. A JWT is reused for most of its lifetime; any
+ * other token is used for only one login.
+ */
 export function bearerLogin(
   retrieve: (server: Address | undefined) => Promise<string> | string,
   platform: Pick<Platform, "clock">,
@@ -68,7 +71,8 @@ export function bearerLogin(
     begin: (server) => ({
       async step(said) {
         if (said === null) return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01\x01`);
-        // The server explains why it refuses the token and expects a confirmation (RFC 7628).
+        // An empty server message means success. Any other message is an error, which the client must acknowledge with
+        // the byte 1 (RFC 7628).
         return said.length === 0 ? null : new Uint8Array([1]);
       },
     }),

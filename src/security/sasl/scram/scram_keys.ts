@@ -22,7 +22,7 @@ export const SCRAM_MECHANISMS: readonly ScramMechanism[] = [
   { name: "SCRAM-SHA-512", type: ScramType.SHA_512, hash: "sha512", keyBytes: 64 },
 ];
 
-/** The least and the most iterations that Kafka accepts, and the default. */
+/** The minimum, maximum and default SCRAM iteration counts, as in Kafka. */
 export const MIN_ITERATIONS = 4_096;
 export const MAX_ITERATIONS = 16_384;
 export const DEFAULT_ITERATIONS = MIN_ITERATIONS;
@@ -44,7 +44,10 @@ export function scramMechanismOfType(type: number): ScramMechanism | undefined {
   return SCRAM_MECHANISMS.find((one) => one.type === type);
 }
 
-/** Hi(password, salt, iterations). As in Kafka, the password's bytes are used without SASLprep. */
+/**
+ * Computes the salted password, Hi(password, salt, iterations) in RFC 5802. As in Kafka, the password is not normalized
+ * with SASLprep.
+ */
 export function saltPassword(
   { hash, keyBytes }: ScramMechanism,
   password: string,
@@ -58,7 +61,9 @@ export function saltPassword(
   });
 }
 
-/** {@link saltPassword} on this thread, for the start of a cluster, when nothing else is waiting. */
+/**
+ * A synchronous version of {@link saltPassword}, for cluster start-up, when blocking the thread delays no other work.
+ */
 export function saltPasswordNow(
   { hash, keyBytes }: ScramMechanism,
   password: string,
@@ -94,7 +99,7 @@ export function credentialOf(
   };
 }
 
-/** Both must have the same length. */
+/** Returns the bytewise XOR of two arrays, which must have the same length. */
 export function xor(one: Uint8Array, other: Uint8Array): Uint8Array {
   return one.map((byte, index) => byte ^ (other[index] ?? 0));
 }

@@ -16,11 +16,14 @@ export interface ClientFirst {
   readonly user: string;
   readonly nonce: string;
   readonly extensions: ReadonlyMap<string, string>;
-  /** The part of the message that the proof covers. */
+  /** The message without its GS2 header (`client-first-message-bare`). The client's proof covers this part. */
   readonly bare: string;
 }
 
-/** Returns null if the message is invalid or requests channel binding, which Kafka does not support. */
+/**
+ * Parses the client's first SCRAM message. Returns null if it is invalid or requests channel binding, which Kafka does
+ * not support.
+ */
 export function parseClientFirst(text: string): ClientFirst | null {
   const match = text.length > MAX_LENGTH ? null : CLIENT_FIRST.exec(text);
   if (match === null) return null;
@@ -71,7 +74,7 @@ export function saslName(user: string): string {
   return user.replaceAll("=", "=3D").replaceAll(",", "=2C");
 }
 
-/** Null when an equals sign starts no valid escape. */
+/** Unescapes a SCRAM user name. Returns null if it contains an invalid escape sequence. */
 function userOf(name: string): string | null {
   if (/=(?!2C|3D)/.test(name)) return null;
   return name.replaceAll("=2C", ",").replaceAll("=3D", "=");

@@ -17,15 +17,18 @@ import { type ClientFirst, parseClientFinal, parseClientFirst, toBase64 } from "
 export interface ScramAccount {
   readonly principal: Principal;
   readonly credential: ScramCredential;
-  /** When it expires, in Unix milliseconds; null for never. */
+  /** When the credential expires, in Unix milliseconds; null if it never expires. */
   readonly expiresAtMs: number | null;
-  /** True if the account does not exist: then every proof fails, except for that of {@link peer}. */
+  /** True for a dummy account that stands in for an unknown user. Only the {@link peer} password can then log in. */
   readonly isMadeUp: boolean;
-  /** A second valid password, with the same salt and iterations. */
+  /** The credential of a second accepted password. It has the same salt and iteration count as `credential`. */
   readonly peer?: ScramCredential;
 }
 
-/** Finds accounts. Unknown names get a fictitious one, so that clients cannot find out which users exist. */
+/**
+ * Looks up an account by name. For an unknown name it returns a dummy account, so that clients cannot find out which
+ * users exist.
+ */
 export type FindAccount = (
   name: string,
   options: { readonly isToken: boolean },
@@ -39,7 +42,7 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 interface Challenge {
   readonly account: ScramAccount;
   readonly nonce: string;
-  /** The first two messages, in the form that the proof covers. */
+  /** The first messages of the client and the server, joined as they appear in the text that the proof signs. */
   readonly said: string;
 }
 
@@ -71,8 +74,8 @@ export function scramExchange(
   const decide = (text: string, { account, nonce, said }: Challenge): SaslStep => {
     const final = parseClientFinal(text);
     if (final === null) return invalid("its last SCRAM message is malformed");
-    // Compares only the end, because librdkafka up to 2.1 prepends its own nonce again. The proof covers this server's
-    // messages in either case.
+    // Checks only the end of the nonce, because librdkafka up to 2.1 prepends its own nonce a second time. This is
+    // safe, because the proof still covers the server's message.
     if (!final.nonce.endsWith(nonce)) return invalid("its last SCRAM message belongs to another login");
     const covered = `${said},${final.withoutProof}`;
     const isProven = ({ storedKey }: ScramCredential) => {

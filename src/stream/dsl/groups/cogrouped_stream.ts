@@ -1,4 +1,4 @@
-/** Several streams with one aggregate for each key (KIP-150). */
+/** Cogroups: several streams that contribute to one aggregate for each key (KIP-150). */
 
 import { mappingValues, passing } from "../../steps/stateless.ts";
 import { classes } from "../classes.ts";
@@ -53,7 +53,10 @@ export class CogroupedStream<K, A> {
   readonly #add = (aggregate: A, [member, value]: Tagged, key: K): A =>
     this.#members[member]!.aggregator(aggregate, value, key);
 
-  /** Merges all streams into one. `hasNulls` is for windows, which also count records without a value. */
+  /**
+   * Merges the cogrouped streams into one, and tags each value with the index of its stream. With `hasNulls`, null
+   * values are tagged too, because windowed aggregates include them.
+   */
   #merged(hasNulls: boolean): GroupedStream<K, Tagged> {
     const { program, ...first } = this.#members[0]!.placed;
     const topics = this.#members.flatMap(({ placed }) => placed.topics);

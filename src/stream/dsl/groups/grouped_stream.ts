@@ -13,7 +13,7 @@ import { type Duration, hopping, type SessionWindows, type WindowOptions, type W
 import { SessionWindowedStream, WindowedStream } from "./windowed_stream.ts";
 
 /**
- * The records of a stream, grouped by key. Aggregates skip records without a key or a value, and include late records.
+ * The records of a stream, grouped by key. Aggregates skip records with a null key or value, and include late records.
  * Without windows, results are kept forever in a store with a changelog.
  */
 export class GroupedStream<K, V> {
@@ -53,7 +53,7 @@ export class GroupedStream<K, V> {
     return this.#aggregate("reduce", { add, initial: firstOf(initial) }, options);
   }
 
-  /** As {@link reduce}, with a function that makes the first value. */
+  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
   aggregate<A>(
     initializer: () => A,
     aggregator: (aggregate: A, value: V, key: K) => A,
@@ -67,8 +67,8 @@ export class GroupedStream<K, V> {
   }
 
   /**
-   * Fixed-size windows. If `advance` is shorter than the size, the windows overlap and a record belongs to several of
-   * them.
+   * Groups the records into fixed-size windows. If `advance` is shorter than `size`, the windows overlap and a record
+   * belongs to several of them.
    */
   window(
     size: Duration,
@@ -98,7 +98,10 @@ export class GroupedStream<K, V> {
     return new CogroupedStream([{ placed: this.#partitioned(), aggregator }]);
   }
 
-  /** All aggregates of a group share its repartition topic. */
+  /**
+   * Returns the stream partitioned by key. The result is cached, so that all aggregates of this group share one
+   * repartition topic.
+   */
   #partitioned(): StreamParts {
     return this.#placed ??= partitionedByKey(this.#made, { name: this.#name, purpose: "grouped" });
   }

@@ -1,4 +1,4 @@
-/** The rows of a table, grouped by another key for aggregates that follow their changes. */
+/** The rows of a table, grouped by a new key. Aggregates over the groups are updated when rows change. */
 
 import type { Change, TopicName } from "../../graph/node.ts";
 import { innerKeyOf, innerOf, serdeAfter } from "../../serdes/serde.ts";
@@ -83,7 +83,7 @@ export class GroupedTable<K, V> {
     );
   }
 
-  /** As {@link reduce}, with a function that makes the first value. */
+  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
   aggregate<A>(
     initializer: () => A,
     adder: (aggregate: A, value: V, key: K) => A,

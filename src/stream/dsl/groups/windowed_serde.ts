@@ -13,7 +13,10 @@ import {
 } from "../../serdes/serde.ts";
 import { type Duration, msOf, type Windowed } from "./windows.ts";
 
-/** Writes the key, followed by some numbers of 8 bytes. */
+/**
+ * Builds a serde for windowed keys. The format is the serialized key, followed by the window's timestamps as 8-byte
+ * integers.
+ */
 function keyWithTimes(
   keySerde: AnySerde,
   timesOf: (window: Windowed<unknown>) => readonly number[],
@@ -41,7 +44,10 @@ function keyWithTimes(
   };
 }
 
-/** The default for sinks: readable JSON. All windows of a key are in the same partition. */
+/**
+ * Returns the default serde for windowed keys in output topics, which writes readable JSON. It partitions by the plain
+ * key, so all windows of a key go to the same partition.
+ */
 export function windowedSerde(keySerde: AnySerde): AnySerde {
   const inner = keyWithTimes(
     innerKeyOf(keySerde),
@@ -52,7 +58,10 @@ export function windowedSerde(keySerde: AnySerde): AnySerde {
   return { ...jsonSerde, inner, partitionKey: partitionKey!, beforeWriting };
 }
 
-/** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the window size is not serialized. */
+/**
+ * Returns a serde for the keys of time windows, in the format of Kafka Streams' `TimeWindowedSerde`. That format omits
+ * the window size, so `size` must be given.
+ */
 export function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed<K>> {
   const sizeMs = msOf(size, "window", 1);
   return keyWithTimes(
@@ -62,7 +71,7 @@ export function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed
   ) as Serde<Windowed<K>>;
 }
 
-/** Keys of sessions as Kafka Streams' `SessionWindowedSerde` writes them. */
+/** Returns a serde for the keys of session windows, in the format of Kafka Streams' `SessionWindowedSerde`. */
 export function sessionWindowed<K>(key: SerdeOf<K>): Serde<Windowed<K>> {
   return keyWithTimes(
     serdeOf(key as AnySerde | SerdeName),

@@ -132,7 +132,7 @@ export class WindowedStream<K, V> {
     return this.#aggregate("reduce", { add, initial: firstOf(initial) }, options);
   }
 
-  /** As {@link reduce}, with a function that makes the first value. */
+  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
   aggregate<A>(
     initializer: () => A,
     aggregator: (aggregate: A, value: V, key: K) => A,
@@ -166,9 +166,10 @@ export class WindowedStream<K, V> {
 }
 
 /**
- * The records of a stream, grouped by key and session. A record between two sessions merges them and removes their
- * results, so aggregates need a merge function. Aggregates skip records without a key, and late records whose session
- * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog for the same period.
+ * The records of a stream, grouped by key and session. A record that connects two sessions merges them and replaces
+ * their results, so aggregates need a merge function. Aggregates skip records without a key. They also skip a late
+ * record if its session ended more than the gap plus `grace` ago. Results stay in a store with a changelog for that
+ * same period.
  */
 export class SessionWindowedStream<K, V> {
   readonly #made: StreamParts;

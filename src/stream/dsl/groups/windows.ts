@@ -11,8 +11,9 @@ export interface WindowOptions {
   /** How long after its end a window accepts late records; 0 when left out. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits each change (the default) or only its final value. As in Kafka Streams, the final value is
-   * lost when time jumps by more than the window size plus its grace. `suppress(untilWindowCloses())` does not lose it.
+   * Whether a window emits every update (the default) or only its final value. With "onClose", the final value is lost
+   * if time jumps by more than the window size plus its grace, as in Kafka Streams. `suppress(untilWindowCloses())`
+   * does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -31,13 +32,13 @@ export interface TimeWindows extends Window {
   readonly startMs: number;
 }
 
-/** A window for each set of records that are no further apart than the difference. */
+/** Sliding windows: one window for each set of records whose timestamps differ by at most `differenceMs`. */
 export interface SlidingWindows extends Window {
   readonly kind: "sliding";
   readonly differenceMs: number;
 }
 
-/** Windows that grow with each record and end after a gap. */
+/** Session windows: a window grows with each record, and ends after `gapMs` without records. */
 export interface SessionWindows extends Window {
   readonly kind: "session";
   readonly gapMs: number;
@@ -48,7 +49,7 @@ export type Windows = TimeWindows | SlidingWindows | SessionWindows;
 /** A key in one window. The end of a time window is exclusive; a session ends with its last record. */
 export interface Windowed<K> {
   readonly key: K;
-  /** Milliseconds since 1970. */
+  /** The start of the window, in Unix milliseconds. */
   readonly start: number;
   readonly end: number;
 }
@@ -84,7 +85,7 @@ export function hopping(size: Duration, advance: Duration, options: WindowOption
   return { kind: "time", sizeMs, advanceMs, startMs: 0, ...windowOf(options) };
 }
 
-/** One window without an end, for records from `start` on, in milliseconds since 1970. */
+/** Returns a single window that never ends. It includes all records from `start` (Unix milliseconds) on. */
 export function unlimited(options: { readonly start?: number } = {}): TimeWindows {
   const { start = 0 } = checked("unlimited", options, ["start"]);
   if (!Number.isSafeInteger(start) || start < 0) {
@@ -94,7 +95,7 @@ export function unlimited(options: { readonly start?: number } = {}): TimeWindow
   return { kind: "time", sizeMs, advanceMs: sizeMs, startMs: start, ...windowOf({}) };
 }
 
-/** A window for each set of records that are no further apart than `difference`. */
+/** Returns sliding windows: one window for each set of records whose timestamps differ by at most `difference`. */
 export function sliding(difference: Duration, options: WindowOptions = {}): SlidingWindows {
   return { kind: "sliding", differenceMs: msOf(difference, "difference"), ...windowOf(options) };
 }

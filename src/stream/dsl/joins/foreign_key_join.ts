@@ -1,4 +1,4 @@
-/** Declares a join in which the rows of the left table contain keys of the right one (KIP-213). */
+/** Declares a foreign-key join, in which each row of the left table refers to a key of the right table (KIP-213). */
 
 import type { TopicName } from "../../graph/node.ts";
 import { innerKeyOf, innerOf, serdeAfter } from "../../serdes/serde.ts";

@@ -14,13 +14,13 @@ import type { StreamParts } from "../parts.ts";
 import { partitionedByKey } from "../repartition.ts";
 import { type Duration, msOf } from "../groups/windows.ts";
 
-/** How near in time two records must be to be joined. */
+/** The time window of a join between two streams: how close two records' timestamps must be. */
 export interface JoinWindows {
-  /** The maximum difference between their timestamps. */
+  /** The maximum difference between the timestamps of two joined records. */
   readonly within: Duration;
-  /** How much earlier the other record may be, if that is not `within`. */
+  /** How much earlier the other stream's record may be. Defaults to `within`. */
   readonly before?: Duration;
-  /** How much later the other record may be, if that is not `within`. */
+  /** How much later the other stream's record may be. Defaults to `within`. */
   readonly after?: Duration;
   /** How long to wait for late records; 0 when left out. */
   readonly grace?: Duration;
@@ -34,11 +34,11 @@ interface JoinOptions extends JoinWindows {
 }
 
 interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> {
-  /** The name of its store and its repartition topic. */
+  /** The name of this side's store and repartition topic. */
   readonly name: string;
   readonly keySerde: AnySerde;
   readonly retentionMs: number;
-  /** Whether records without a partner are passed on once no partner can arrive any more. */
+  /** Whether an unmatched record is emitted once no matching record can arrive any more. */
   readonly isOuter: boolean;
 }
 
@@ -81,7 +81,8 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
   const afterMs = msOf(after, nameOf("after"));
   const graceMs = msOf(grace, "grace");
   const common = {
-    // A stream with changed keys is repartitioned to match the other one.
+    // Chooses the key serde for repartitioning. A stream with changed keys must use the other stream's serde, so that
+    // equal keys reach the same partition.
     keySerde: (one.isRekeyed && !two.isRekeyed ? two : one).keySerde,
     // The retention is at least 1, because records with the same timestamp are joined even in a window of length 0.
     retentionMs: Math.max(1, beforeMs + afterMs + graceMs),

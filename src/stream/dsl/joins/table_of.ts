@@ -28,7 +28,10 @@ interface Stored {
   readonly source?: TopicName;
 }
 
-/** The store of an operator, with the name that the program has chosen or a name derived from the operator's. */
+/**
+ * Creates the state store of an operator. Its name is the `store` option, or by default is derived from the stream's
+ * label and the operator's `kind`.
+ */
 export function storeFor(
   made: Pick<Parts, "program" | "label" | "keySerde" | "valueSerde">,
   kind: string,
@@ -53,7 +56,7 @@ interface KeyedAggregate {
   readonly make: (state: TableState) => MakeStep;
 }
 
-/** A table with the aggregate of all records, or all rows, of each key. */
+/** Builds the table that holds the aggregate of each key of a grouped stream or table. */
 export function aggregateOf(
   made: Parts,
   { kind, options, isOfValues, code, make }: KeyedAggregate,
@@ -76,15 +79,15 @@ export interface TableOptions extends AnyOptions {
   readonly kind: string;
   /** Whether the table always has a store. If false, it has one only when an operator looks up rows. */
   readonly isKept: boolean;
-  /** The topic whose records are byte for byte the rows of this table. */
+  /** The source topic, if its records are byte for byte the rows of this table. */
   readonly source?: TopicName;
 }
 
-/** The last value of each key of a stream. */
+/** Builds a table that holds the last value of each key of a stream. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
-  // Reserves a name even if no store is needed, so that the names of other stores do not depend on whether rows are
-  // looked up.
+  // Reserves the store's name even if no store is needed. Otherwise the numbering of other stores' names would depend
+  // on whether this table is looked up.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;
@@ -112,7 +115,7 @@ export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions)
 
 interface TableJoinOptions {
   readonly isLeft: boolean;
-  /** The joiner. For a global table, the key selector comes first, then the joiner. */
+  /** The user's functions: `[joiner]`, or `[keySelector, joiner]` for a global table. */
   readonly how: readonly Joiner[];
 }
 
@@ -124,8 +127,8 @@ export function joinTable(
 ): StreamParts {
   const isGlobal = how.length === 2;
   const table = other[parts];
-  // Only a global table can be joined by another key. In other tables, the row may be in another partition, where it
-  // would not be found.
+  // Only a global table can be joined by a key other than the record's own. In a partitioned table, the matching row
+  // could be in another partition.
   if (isGlobal && "keySerde" in table) {
     throw new UsageError(
       "join: a stream can join a table only on its own key; use a globalTable, or selectKey before the join",

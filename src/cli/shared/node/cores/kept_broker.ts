@@ -1,6 +1,4 @@
-/**
- * The broker's side of its link to the keeper. The keeper is the process that supervises the brokers on this machine.
- */
+/** A broker's side of the link to its parent process, which supervises all brokers of this machine. */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import { messageOf } from "../../../../core/errors.ts";
@@ -13,15 +11,15 @@ import { KeptProcess } from "../kept_process.ts";
 import { linesOf } from "../../../../platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
 
-/** The keeper's messages to a broker on standard input, one JSON line each. */
+/** The messages that the parent process sends to a broker's standard input, one JSON line each. */
 export type KeeperWord =
-  /** To the first broker: the HTTP addresses of the other brokers, by node id. */
+  /** Sent only to the first broker: the HTTP addresses of the other brokers, by node id. */
   | { readonly neighbours: readonly (readonly [number, Address])[] }
   /** The routes to all brokers of this machine. */
   | { readonly routes: readonly LocalRoute[] }
   /** The broker must leave its cluster permanently. */
   | "leave"
-  /** To the first broker, once all brokers serve: apply the cluster file. */
+  /** Tells the first broker to apply the cluster file. Sent once all brokers are ready. */
   | "apply";
 
 /**
@@ -34,14 +32,14 @@ export const APPLIED = "applied ";
 export const LEFT = "left";
 
 export class KeptBroker {
-  /** Its environment. */
+  /** The broker's own process, wrapped so that its parent process controls when it stops. */
   readonly process: Process;
   readonly core: number;
   /** Whether this broker should stay in the cluster. */
   readonly isWanted: boolean;
-  /** Resolves when the keeper asks this broker to leave its cluster permanently. */
+  /** Resolves when the parent process asks this broker to leave its cluster permanently. */
   readonly leaving: Promise<void>;
-  /** The brokers that this one shares an HTTP port with. */
+  /** The other brokers of this machine, which share one HTTP port with this broker. */
   readonly neighbours: Neighbours;
   /** The current routes to the brokers of this machine. */
   routes: readonly LocalRoute[];
@@ -50,7 +48,7 @@ export class KeptBroker {
   readonly #leaving = Promise.withResolvers<void>();
   readonly #applying = Promise.withResolvers<void>();
 
-  /** Returns the KeptBroker of this process, or null if it does not run under a keeper. */
+  /** Returns the `KeptBroker` of this process, or null if no parent process supervises it. */
   static in(process: Process): KeptBroker | null {
     const place = process.env(MEMBER_VARIABLE);
     return place === undefined ? null : new KeptBroker(process, JSON.parse(place) as MemberPlace);
@@ -65,16 +63,18 @@ export class KeptBroker {
     this.#place = place;
     this.leaving = this.#leaving.promise;
     this.neighbours = { key: place.key, addresses: place.core === 1 ? this.#addresses : null };
-    // The brokers stop when the keeper ends, for any reason.
+    // Stops the broker when its standard input ends, which happens when the parent process exits for any reason.
     void this.#follow().catch(() => {}).finally(() => kept.stop());
   }
 
-  /** The common configuration with this broker's own settings. */
+  /** Returns the shared config, overridden by this broker's own settings. */
   settle(config: BrokerConfig): BrokerConfig {
     return withSettings(config, this.#place.settings);
   }
 
-  /** Applies the cluster file if the keeper asks for it, and reports the result. */
+  /**
+   * Waits until the parent process asks for the cluster file to be applied, then calls `apply` and reports the result.
+   */
   async applyOnRequest(apply: () => Promise<void>): Promise<void> {
     await this.#applying.promise;
     const failure = await apply().then(() => null, messageOf);

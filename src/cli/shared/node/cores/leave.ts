@@ -1,4 +1,7 @@
-/** Removes a broker permanently when its machine gets fewer brokers: all its replicas are moved to others first. */
+/**
+ * Removes a broker from the cluster permanently after `broker.cores` was lowered. All its replicas are first moved to
+ * other brokers.
+ */
 
 import { cordonBroker } from "../../../../client/admin/brokers.ts";
 import { mustSucceed } from "../../../../client/errors.ts";
@@ -40,11 +43,14 @@ export async function stayAfterAll(
 
 /** The retry delay when the other brokers cannot take this broker's replicas. */
 const RETRY_MS = 10_000;
-/** How often, and how many times, to check whether the logs of moved partitions are gone. */
+/** The interval and the maximum number of checks whether the logs of moved partitions have been deleted. */
 const CHECK_INTERVAL_MS = 100;
 const MAX_CHECKS = 300;
 
-/** Resolves when no replica is left on this broker and the cluster has unregistered this node; there is no timeout. */
+/**
+ * Moves all replicas off this broker and removes it from the cluster. Retries without a timeout, until it succeeds or
+ * the broker is stopped.
+ */
 export async function leaveForGood(
   node: Pick<Node, "id" | "openClient">,
   run: Run,
@@ -53,8 +59,8 @@ export async function leaveForGood(
   const { platform: { disk, timers } } = context;
   let isStopping = false;
   void run.stopped.then(() => isStopping = true);
-  // Ignores signals here. The moves continue after this process ends, so the user needs no hints on how to wait for
-  // them.
+  // Gives the drain a process without signal handlers, so that Ctrl-C prints no hint on how to keep waiting. The moves
+  // continue after this process ends.
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
   const cluster = node.openClient("sluice-broker");

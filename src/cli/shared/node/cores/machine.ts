@@ -1,7 +1,7 @@
 /**
- * Runs the brokers of one machine, which look like one node from outside. Each broker is a process of this program with
- * some of the partitions, and clients find them all by Metadata. The first broker has the configured ports, the HTTP
- * server and, where configured, the controller, like a single node. The others join it.
+ * Runs several brokers on one machine, so that they look like one node from outside. Each broker is a separate process
+ * with some of the partitions, and clients discover them through Metadata requests. Like a single node, the first
+ * broker has the configured ports, the HTTP server and, if configured, the controller. The other brokers join it.
  */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
@@ -39,7 +39,7 @@ export class Machine {
   readonly #facts = new Map<number, Ready>();
   /** The routes to the brokers, by core. */
   readonly #routes = new Map<number, readonly LocalRoute[]>();
-  /** Whether all brokers have been started once. Brokers that failed are retried. */
+  /** Whether the first start of every broker has been attempted. Brokers that failed to start are retried. */
   #isStarted = false;
   #isRestarting = false;
   #isStopping = false;
@@ -68,7 +68,7 @@ export class Machine {
     this.#isStarted = true;
   }
 
-  /** Reserves the configured ports for their owners. */
+  /** Reserves all configured ports, so that none of them is given to an additional broker. */
   #reservePorts(): void {
     const http = httpWish(this.#config);
     const listeners = (["broker", "controller"] as const).flatMap((role) =>
@@ -91,7 +91,10 @@ export class Machine {
     }
   }
 
-  /** Starts the configured brokers, and those that still have data. */
+  /**
+   * Starts the brokers that are not running yet: those that the config asks for, and surplus brokers that still have
+   * data.
+   */
   async #grow(): Promise<void> {
     if (this.#isStopping) return;
     const wanted = Array.from({ length: wantedCores(this.#config, this.#context) }, (_, index) => index + 1);
@@ -136,7 +139,7 @@ export class Machine {
       this.#reservePorts();
       logger.info("restarting the brokers one at a time");
       for (const member of [...this.#members.values()].reverse()) {
-        // Skips brokers that are not serving, because they are being started anyway.
+        // Skips brokers that are not serving, because they are already starting.
         if (member.isServing && !this.#isStopping) await member.restart();
       }
       await this.#grow();
@@ -163,7 +166,7 @@ export class Machine {
     for (const member of this.#members.values()) member.kill();
   }
 
-  /** The common ready message of all brokers. */
+  /** Returns one ready message for the whole machine: the first broker's message, plus the node ids of all brokers. */
   ready(startupMs: number): Ready {
     const nodes = [...this.#members.keys()].flatMap((core) => this.#facts.get(core)?.nodeId ?? []);
     return { ...this.#facts.get(1)!, startupMs, nodes };
@@ -202,7 +205,7 @@ export class Machine {
     return member;
   }
 
-  /** A broker keeps its system-assigned ports when it restarts, because clients know them. */
+  /** Remembers a broker's system-assigned ports, so that it reuses them after a restart and clients still find it. */
   #keepPorts(core: number, { listeners, http }: Ready): void {
     for (const wish of configuredListeners(this.#config, "broker")) {
       const address = listeners[wish.name];
@@ -213,8 +216,8 @@ export class Machine {
   }
 
   /**
-   * Updates the routes to one broker, and sends them to all brokers. An earlier route stays until a new route replaces
-   * it.
+   * Updates the routes to one broker, and sends all routes to all brokers. An old route is kept unless a new route has
+   * the same advertised address.
    */
   #route(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>
@@ -223,7 +226,7 @@ export class Machine {
     for (const member of this.#members.values()) member.say({ routes: [...this.#routes.values()].flat() });
   }
 
-  /** Sends the HTTP addresses of the others to the first broker. */
+  /** Sends the HTTP addresses of the other brokers to the first broker. */
   #introduce(): void {
     const neighbours = [...this.#facts].flatMap(([core, { nodeId, http }]) =>
       core === 1 || http === null ? [] : [[nodeId, http] as const]
@@ -231,7 +234,7 @@ export class Machine {
     this.#members.get(1)?.say({ neighbours });
   }
 
-  /** Where the other brokers reach the first one. */
+  /** Returns the address at which the other brokers reach the first broker. */
   #firstAddress(): Address {
     const name = interBrokerListener(this.#config);
     const listener = configuredListeners(this.#config, "broker").find((one) => one.name === name)!;

@@ -27,15 +27,15 @@ export interface MemberParts {
   readonly process: Process;
   readonly platform: Platform;
   readonly logger: Logger;
-  /** The secret that the brokers share. */
+  /** The secret that the brokers of this machine share. */
   readonly key: string;
-  /** The settings and routes for each start. */
+  /** Returns the broker's settings and routes. Called before each start of its process. */
   plan(): Pick<MemberPlace, "settings" | "routes">;
   /** Whether the current configuration includes this broker. */
   isWanted(): boolean;
   /** Called when the broker serves, after its first start or a restart. */
   onReady(facts: Ready): void;
-  /** `log.close.timeout.ms`. */
+  /** The value of `log.close.timeout.ms`: how long a stopping broker may take to flush its logs. */
   readonly closeTimeoutMs: number;
 }
 
@@ -51,11 +51,11 @@ export class Member {
   /** Resolves when the broker has left its cluster permanently; null unless it was asked to leave. */
   #left: PromiseWithResolvers<void> | null = null;
   /**
-   * Resolves with the error from applying the cluster file, or with null on success. The field itself is null unless
-   * the broker was asked to apply the file.
+   * Set while the broker is asked to apply the cluster file; otherwise null. Resolves with the error message, or with
+   * null on success.
    */
   #applied: PromiseWithResolvers<string | null> | null = null;
-  /** Settles the next time that the broker serves. */
+  /** Resolves the next time that the broker becomes ready. Rejects if its first start fails. */
   #next = Promise.withResolvers<void>();
 
   constructor(core: number, parts: MemberParts) {
@@ -63,7 +63,7 @@ export class Member {
     this.#parts = parts;
   }
 
-  /** Whether it serves now. */
+  /** Whether the broker is running and ready. */
   get isServing(): boolean {
     return this.#isServing;
   }
@@ -97,8 +97,8 @@ export class Member {
   }
 
   /**
-   * Asks the broker to move its replicas to other brokers, leave its cluster and exit; the request survives restarts.
-   * Never resolves if the broker is stopped before it has left.
+   * Asks the broker to move its replicas to other brokers, leave its cluster and exit. The request is repeated if the
+   * broker restarts. Never resolves if the broker is stopped before it has left.
    */
   async leave(): Promise<void> {
     this.#left ??= Promise.withResolvers();
@@ -107,7 +107,8 @@ export class Member {
   }
 
   /**
-   * Asks the broker to apply the cluster file; the request survives restarts. Throws `CommandError` when that fails.
+   * Asks the broker to apply the cluster file. The request is repeated if the broker restarts. Throws `CommandError` if
+   * applying fails.
    */
   async apply(): Promise<void> {
     this.#applied = Promise.withResolvers();
@@ -117,7 +118,7 @@ export class Member {
     if (failure !== null) throw new CommandError(failure);
   }
 
-  /** Sends a message to its process, if there is one. */
+  /** Sends a message to the broker's process, if it is running. */
   say(word: KeeperWord): void {
     void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
   }
@@ -130,12 +131,12 @@ export class Member {
     await this.#supervisor?.stop();
   }
 
-  /** Kills its process. */
+  /** Kills the broker's process. */
   kill(): void {
     void this.#supervisor?.kill();
   }
 
-  /** Throws when the configuration is invalid. */
+  /** Starts the broker's child process. Throws if the configuration is invalid. */
   #startProcess(): SupervisedChild {
     const { process, plan, isWanted, key } = this.#parts;
     const place: MemberPlace = {
@@ -189,7 +190,7 @@ export class Member {
   }
 }
 
-/** Where clients reach a broker, as the log shows it. */
+/** Formats a broker's listener addresses for the log. */
 export function shownAddresses({ listeners }: Ready): string {
   return Object.values(listeners).map(formatAddress).join();
 }

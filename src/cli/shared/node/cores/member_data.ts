@@ -8,11 +8,14 @@ import { partitionIn } from "../../../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../../../log/files/file_names.ts";
 import type { Disk } from "../../../../platform/disk.ts";
 
-/** The directory that contains the directories of the other brokers. No partition has such a name. */
+/**
+ * The subdirectory that holds the data directories of the additional brokers. Its name cannot clash with a partition
+ * directory.
+ */
 const MEMBERS = "cores";
 const METADATA_LOG = "__cluster_metadata-0";
 
-/** The directories of a node's config. */
+/** Returns the configured data directories: `log.dirs`, or else `log.dir`. */
 export function directoriesOf(config: BrokerConfig): readonly string[] {
   return config.get("log.dirs") ?? config.get("log.dir");
 }
@@ -30,14 +33,19 @@ export function otherCores(config: BrokerConfig, disk: Disk): readonly number[] 
   return coresIn(config.get("metadata.log.dir") ?? directoriesOf(config)[0]!, disk);
 }
 
-/** The other brokers that have a subdirectory in one directory of the first broker. */
+/**
+ * Returns the numbers of the additional brokers that have a subdirectory in `home`, a data directory of the first
+ * broker.
+ */
 export function coresIn(home: string, disk: Disk): readonly number[] {
   if (!disk.exists(`${home}/${MEMBERS}`)) return [];
   const names = disk.list(`${home}/${MEMBERS}`).map(({ name }) => name);
   return names.filter((name) => /^\d+$/.test(name)).map(Number).sort((one, other) => one - other);
 }
 
-/** The logs in a broker's directories that hold records of topics, including logs that the cluster does not know. */
+/**
+ * Returns the paths of all topic logs in a broker's directories, including stray logs that the cluster does not know.
+ */
 export function logsIn(directories: readonly string[], disk: Disk): string[] {
   return directories.filter((directory) => disk.exists(directory)).flatMap((directory) => {
     const isLog = (name: string) =>

@@ -1,4 +1,4 @@
-/** The settings of each broker of a machine, besides the configuration that all of them share. */
+/** The settings that each broker of a machine gets in addition to the shared configuration. */
 
 import { BrokerConfig } from "../../../../config/broker_config.ts";
 import { httpAddress } from "../../../../http/listen.ts";
@@ -14,21 +14,23 @@ export type MemberSettings = Readonly<Record<string, string | null>>;
 
 /** The settings of a broker process, as JSON in an environment variable. */
 export interface MemberPlace {
-  /** The broker's number on this machine. Number 1 is the node that would also exist without the others. */
+  /**
+   * The broker's number on this machine. Number 1 is the main node, which also runs when only one broker is configured.
+   */
   readonly core: number;
   readonly settings: MemberSettings;
   /** Whether the configuration includes this broker; otherwise it will be asked to leave. */
   readonly isWanted: boolean;
   /** The routes to the brokers of this machine that are known when this broker starts. */
   readonly routes: readonly LocalRoute[];
-  /** The secret that the brokers share. */
+  /** The secret that the brokers of this machine share. */
   readonly key: string;
 }
 
 /** The environment variable with the settings of a broker process. */
 export const MEMBER_VARIABLE = "SLUICE_KEPT_BROKER";
 
-/** The config, overridden by other settings. */
+/** Returns a copy of `config` with `settings` applied on top. */
 export function withSettings(config: BrokerConfig, settings: MemberSettings): BrokerConfig {
   const statics = new Map(config.statics);
   for (const [name, text] of Object.entries(settings)) {
@@ -38,7 +40,10 @@ export function withSettings(config: BrokerConfig, settings: MemberSettings): Br
   return new BrokerConfig(statics);
 }
 
-/** The first broker uses the configuration unchanged, plus the ports that the system has chosen for it. */
+/**
+ * Returns the first broker's overrides: the ports that the system has assigned to it and, for an ephemeral node, the
+ * temporary directory.
+ */
 export function firstSettings(config: BrokerConfig, ports: Ports): MemberSettings {
   const settings: Record<string, string | null> = {};
   if (config.get("ephemeral")) {
@@ -56,7 +61,7 @@ export function firstSettings(config: BrokerConfig, ports: Ports): MemberSetting
   return settings;
 }
 
-/** The listeners of a broker other than the first. */
+/** Returns the listener settings of an additional broker (any broker except the first). */
 export function listenerSettings(config: BrokerConfig, core: number, ports: Ports): MemberSettings {
   const listeners = configuredListeners(config, "broker").map((one) => ({
     ...one,
@@ -75,7 +80,10 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
   };
 }
 
-/** Each further broker has its own id, ports and directories, and joins the first broker, whose address is `first`. */
+/**
+ * Returns the overrides of an additional broker: its own id, ports and directories. It joins the first broker at the
+ * address `first`.
+ */
 export function otherSettings(
   config: BrokerConfig,
   core: number,
@@ -92,14 +100,14 @@ export function otherSettings(
     "ephemeral": "false",
     "log.dirs": directoriesOf(config).map((one) => memberDirectory(one, core)).join(),
     "metadata.log.dir": metadata === null ? null : memberDirectory(metadata, core),
-    // Only the first broker sends requests to this address.
+    // An additional broker serves HTTP only on loopback, because only the first broker sends requests to it.
     "http.listen": httpWish(config) === null ? "off" : "127.0.0.1:0",
     "http.tls": "false",
     "schema.registry.listeners": null,
   };
 }
 
-/** The HTTP server as a listener with a port; null when it is off. */
+/** Returns the name and configured address of the HTTP listener; null if HTTP is off. */
 export function httpWish(config: BrokerConfig): PortWish | null {
   const address = httpAddress(config);
   return address === null ? null : { name: "http", address };

@@ -6,7 +6,7 @@
 import { UsageError } from "../../../../core/errors.ts";
 import { type Address, type Network, NetworkError } from "../../../../platform/network/network.ts";
 
-/** A listener as it is configured; port 0 leaves the choice to the system. */
+/** The name and configured address of a listener. With port 0, the system chooses the port. */
 export interface PortWish {
   readonly name: string;
   readonly address: Address;
@@ -28,7 +28,10 @@ export class Ports {
     for (const port of ports) this.#taken.add(port);
   }
 
-  /** The port of a broker's listener; 0 while the system should choose one. */
+  /**
+   * Returns the port for a broker's listener, and allocates one if needed. Returns 0 if the system should choose the
+   * port.
+   */
   of(core: number, wish: PortWish): number {
     const known = this.#ports.get(keyOf(core, wish));
     if (known !== undefined) return known;

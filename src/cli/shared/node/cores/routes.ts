@@ -10,8 +10,8 @@ import { type LocalRoute, localRoute } from "../../../../platform/network/local_
 import type { Ready } from "../ready.ts";
 
 /**
- * The routes to the listeners of a node with this config. Before the node is `ready`, the routes to system-assigned
- * ports are missing.
+ * Returns the routes to the listeners of a node with this config. System-assigned ports are included only once `ready`
+ * is given, because they are unknown before.
  */
 export function routesTo(
   config: BrokerConfig,

@@ -37,7 +37,7 @@ export async function serveAll(config: BrokerConfig, run: MachineRun, context: C
   }
 }
 
-/** For a service, SIGHUP means restart; otherwise it means that the terminal was closed. */
+/** Whether a SIGHUP means that the terminal was closed. If not, as for a service, the signal requests a restart. */
 export function hasLostTerminal(
   { stdin, stdout, stderr, outlivesTerminal }: Pick<
     Process,
