@@ -25,7 +25,7 @@ export const plannedMove = named(
   struct({
     topic: string(),
     partition: partitionIndex,
-    from: list(integer(), { description: "The brokers that have it." }),
+    from: list(integer(), { description: "The brokers that have the partition now." }),
     to: list(integer(), { description: "The new brokers, the preferred leader first." }),
     sizeBytes: nullable(integer({ description: "The size of one replica; null when it is unknown." })),
   }),

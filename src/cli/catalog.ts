@@ -89,7 +89,7 @@ export const catalog: Group = {
         "Send the dead letters of a share group back",
         async () => (await import("../admin/groups/redrive.ts")).redriveGroup,
         [
-          ["sluice group redrive workers --dry-run", "Count the letters that are not sent back yet"],
+          ["sluice group redrive workers --dry-run", "Count the dead letters that were not sent back yet"],
           ["sluice group redrive workers --limit 10", "Send ten of them back"],
         ],
       ),
@@ -127,7 +127,7 @@ export const catalog: Group = {
     ]),
     command(
       "apply",
-      "Make topics, users, ACLs and more as a file says",
+      "Make topics, users, ACLs and more match a file",
       () => import("./apply/command.ts"),
     ),
     command("export", "Print a cluster's settings as a file for apply", () => import("./apply/command.ts")),

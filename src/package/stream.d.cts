@@ -2,8 +2,8 @@
 // deno-lint-ignore-file
 
 /**
- * A topic as a table of which every instance has a full copy, for joins with records of any partition. It is read from
- * its beginning before the program starts, and then followed independently of the streams.
+ * Reads a topic as a table that is fully copied to every instance, so that records of any partition can join it. The
+ * topic is read from its beginning before the program starts, and then followed independently of the streams.
  */
 declare function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,
@@ -37,15 +37,15 @@ interface Named<Key extends SerdeName, Value extends SerdeName> {
 }
 
 declare class GlobalKTable<K, V> {
-  /** Only carries the types for the compiler: no object has this field. */
+  /** A type-only field that lets the compiler infer the key and value types. It does not exist at run time. */
   readonly types?: readonly [K, V];
 }
 
 interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The name of the store; its changelog is the topic `APPLICATION-NAME-changelog`. The default name consists of the
-   * stream's first topic and the operator, plus a number for the second and later operators of the same kind. Inserting
-   * an operator before others of its kind renames their stores, and they lose their state.
+   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, it consists of the stream's
+   * first topic and the operator, plus a number if that operator is used more than once. So inserting an operator can
+   * renumber the later stores of the same kind, which then lose their state.
    */
   readonly store?: string;
 }
@@ -129,8 +129,8 @@ interface TimestampOptions<K, V> {
 }
 
 /**
- * A stream of records. Functions receive null for a missing key or value, regardless of their declared types. They may
- * also return null for a missing key or value.
+ * A stream of records. Functions passed to its operators receive null for a missing key or value, regardless of their
+ * declared types. They may also return null as a key or value.
  */
 declare class KStream<K, V> {
   /** Keeps the records for which `predicate` returns true. */
@@ -150,7 +150,7 @@ declare class KStream<K, V> {
     mapper: (value: V, key: K) => Promise<readonly [K2, V2]>,
     options?: AsyncOptions,
   ): KStream<K2, V2>;
-  /** Replaces each value as {@link mapAsync} does. Keys stay. */
+  /** Like {@link mapAsync}, but replaces only the value of each record. */
   mapValuesAsync<V2>(mapper: (value: V, key: K) => Promise<V2>, options?: AsyncOptions): KStream<K, V2>;
   /** Replaces each record with any number of records. */
   flatMap<K2, V2>(mapper: (value: V, key: K) => Iterable<readonly [K2, V2]>): KStream<K2, V2>;
@@ -160,7 +160,7 @@ declare class KStream<K, V> {
   selectKey<K2>(mapper: (value: V, key: K) => K2): KStream<K2, V>;
   /** Calls `look` with each record, and passes the record on. */
   peek(look: (value: V, key: K) => void): KStream<K, V>;
-  /** Calls `look` with each record. After a crash it is called again for the last records. */
+  /** Calls `look` with each record. After a crash, it may be called again for the most recently processed records. */
   foreach(look: (value: V, key: K) => void): void;
   /** Sends each record to the first of several branches that accepts it. */
   split(): Branches<K, V>;
@@ -179,8 +179,8 @@ declare class KStream<K, V> {
   /** Groups the records by their key, for an aggregate. Drops records without a key. */
   groupByKey(options?: GroupOptions<K, V>): GroupedStream<K, V>;
   /**
-   * Converts the stream to a table with the last value of each key. Offset order decides, so a late record replaces a
-   * record with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
+   * Converts the stream to a table with the last value of each key. "Last" means by offset, so a late record replaces
+   * one with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
    * rows are in a store with a changelog.
    */
   toTable(options?: HistoryOptions<K, V>): KTable<K, V>;
@@ -203,9 +203,9 @@ declare class KStream<K, V> {
     joiner: (value: V, other: V2, key: K) => R,
   ): KStream<K, R>;
   /**
-   * Like {@link join}, but also passes on records that have no partner or no key, with null for the partner. In a join
-   * of two streams, such a record is passed on when a later record shows that no partner can arrive any more. A record
-   * that is already too late for the window is passed on immediately.
+   * Like {@link join}, but also emits records that have no match or no key, with null as the other value. In a join of
+   * two streams, an unmatched record is emitted once stream time has passed its join window. A record that arrives
+   * after its window has closed is emitted immediately.
    */
   leftJoin<V2, R>(
     other: KStream<K, V2>,
@@ -218,28 +218,35 @@ declare class KStream<K, V> {
     keySelector: (value: V, key: K) => K2 | null,
     joiner: (value: V, other: V2 | null, key: K) => R,
   ): KStream<K, R>;
-  /** As {@link leftJoin} of two streams, with null on either side for records that have no partner. */
+  /**
+   * Like {@link leftJoin} of two streams, but emits the unmatched records of both streams, with null for the missing
+   * side.
+   */
   outerJoin<V2, R>(
     other: KStream<K, V2>,
     joiner: (value: V | null, other: V2 | null, key: K) => R,
     windows: JoinWindows,
   ): KStream<K, R>;
   /**
-   * Runs custom code with its own stores and timers. Each store has a changelog. When the record function is a
-   * generator, the records that it yields are passed on and determine the types of the result.
+   * Runs a custom processor with its own stores and timers. Each store has a changelog. If the processor's record
+   * function is a generator, the records that it yields are forwarded, and their types become the types of the
+   * resulting stream.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
     options?: ProcessorOptions<S>,
   ): KStream<Yielded<R, "key", K2>, Yielded<R, "value", V2>>;
-  /** As {@link process} for code that keeps the keys, so that a later aggregate or join needs no repartition topic. */
+  /**
+   * Like {@link process}, but the processor cannot change keys. So a later aggregate or join needs no repartition
+   * topic.
+   */
   processValues<V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: ValueProcessor<K, V, V2, S, R>,
     options?: ProcessorOptions<S>,
   ): KStream<K, Yielded<R, "value", V2>>;
   /**
-   * Writes the records to a topic, or each record to the topic that `topic` returns for it. A record without a value is
-   * a tombstone there.
+   * Writes the records to `topic`, which is a name or a function that returns the topic for each record. A record with
+   * a null value is written as a tombstone.
    */
   to(
     topic: string | ((value: V, key: K) => string),
@@ -258,7 +265,7 @@ interface AsyncOptions {
 /** Milliseconds, or text such as `500ms`, `10s`, `5m`, `1h`, `7d`. */
 type Duration = number | string;
 
-/** Sends each record to the first branch whose predicate accepts it, and drops the others. */
+/** Sends each record to the first branch whose predicate accepts it. Drops a record that no branch accepts. */
 declare class Branches<K, V> {
   /** The records that `predicate` accepts and no earlier branch has accepted. */
   branch<W extends V>(predicate: (value: V, key: K) => value is W): KStream<K, W>;
@@ -268,15 +275,15 @@ declare class Branches<K, V> {
 }
 
 interface RepartitionOptions<K, V> extends GroupOptions<K, V>, PartitionerOptions<K, V> {
-  /** Defaults to the number of partitions of the sources. */
+  /** The number of partitions of the repartition topic. Defaults to that of the source topics. */
   readonly partitions?: number;
 }
 
 /** How records are written to a repartition topic. */
 interface GroupOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The topic is called `APPLICATION-NAME-repartition`. The default name consists of the stream's first topic and the
-   * operator, plus a number for the second and later operators of the same kind.
+   * The NAME part of the repartition topic `APPLICATION-NAME-repartition`. By default, it consists of the stream's
+   * first topic and the operator, plus a number if that operator is used more than once.
    */
   readonly name?: string;
 }
@@ -290,7 +297,7 @@ interface PartitionerOptions<K, V> {
 }
 
 /**
- * The records of a stream, grouped by key. Aggregates skip records without a key or a value, and include late records.
+ * The records of a stream, grouped by key. Aggregates skip records with a null key or value, and include late records.
  * Without windows, results are kept forever in a store with a changelog.
  */
 declare class GroupedStream<K, V> {
@@ -310,15 +317,15 @@ declare class GroupedStream<K, V> {
     initial: A,
     options?: StoreOptions<K, NoInfer<A>>,
   ): KTable<K, A>;
-  /** As {@link reduce}, with a function that makes the first value. */
+  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
   aggregate<A>(
     initializer: () => A,
     aggregator: (aggregate: A, value: V, key: K) => A,
     options?: StoreOptions<K, NoInfer<A>>,
   ): KTable<K, A>;
   /**
-   * Fixed-size windows. If `advance` is shorter than the size, the windows overlap and a record belongs to several of
-   * them.
+   * Groups the records into fixed-size windows. If `advance` is shorter than `size`, the windows overlap and a record
+   * belongs to several of them.
    */
   window(
     size: Duration,
@@ -334,8 +341,9 @@ declare class GroupedStream<K, V> {
 }
 
 /**
- * The last value of each key. Functions are called for existing rows, not for removals. A derived table has a store
- * only if `store` names one. Without a store, each look-up computes the row again.
+ * A table with the last value of each key. Functions passed to its operators are called for existing rows, not for
+ * removals. A derived table has a store only if the `store` option names one. Without a store, each look-up computes
+ * the row again.
  */
 declare class KTable<K, V> {
   /** The rows for which `predicate` returns true. */
@@ -348,29 +356,30 @@ declare class KTable<K, V> {
     options?: StoreOptions<K, NoInfer<V2>>,
   ): KTable<K, V2>;
   /**
-   * As {@link mapValues} for code with its own stores and timers. It is also called for removals, with null as the
-   * value. Unless `store` keeps the results, it is called again when a row is looked up or subtracted.
+   * Like {@link mapValues}, but the transformer has its own stores and timers. It is also called for removals, with a
+   * null value. Without the `store` option, it is called again whenever a row is looked up or subtracted from an
+   * aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
     options?: StoreOptions<K, NoInfer<V2>> & ProcessorOptions<S>,
   ): KTable<K, V2>;
-  /** A record for each change. The value is null when a row was removed. */
+  /** Converts the table to a stream with one record for each change. The value is null when a row was removed. */
   toStream(): KStream<K, V | null>;
   toStream<K2>(keySelector: (value: V | null, key: K) => K2): KStream<K2, V | null>;
-  /** Writes each change to a topic, which may be compacted: the removal of a row is a tombstone. */
+  /** Writes each change to a topic. The removal of a row is written as a tombstone, so the topic can be compacted. */
   to(topic: string, options?: Parameters<KStream<K, V | null>["to"]>[1]): void;
   /**
-   * Groups the rows by another key, for an aggregate that follows their changes. They go through a repartition topic. A
-   * row for which `mapper` returns null as the key or the value is in no group.
+   * Groups the rows by a new key, for an aggregate that is updated when rows change. The changes go through a
+   * repartition topic. A row is left out if `mapper` returns a null key or value for it.
    */
   groupBy<K2, V2>(
     mapper: (value: V, key: K) => readonly [K2, V2],
     options?: GroupOptions<NoInfer<K2>, NoInfer<V2>>,
   ): GroupedTable<K2, V2>;
   /**
-   * Delays changes and passes on only the last change of each key: `untilWindowCloses()` or `untilTimeLimit("1m")`.
-   * Changes wait in a store with a changelog until a later record shows that the delay is over.
+   * Delays changes and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
+   * Changes wait in a store with a changelog until the timestamp of a later record shows that the delay is over.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V>;
   /**
@@ -391,7 +400,10 @@ declare class KTable<K, V> {
     joiner: (value: V, other: V2, key: K) => R,
     options?: StoreOptions<K, NoInfer<R>>,
   ): KTable<K, R>;
-  /** As {@link join}, with null where the other table has no row, or `foreignKey` names none. */
+  /**
+   * Like {@link join}, but the joiner gets null if the other table has no matching row, or if `foreignKey` returns
+   * null.
+   */
   leftJoin<V2, R>(
     other: KTable<K, V2>,
     joiner: (value: V, other: V2 | null, key: K) => R,
@@ -403,7 +415,7 @@ declare class KTable<K, V> {
     joiner: (value: V, other: V2 | null, key: K) => R,
     options?: StoreOptions<K, NoInfer<R>>,
   ): KTable<K, R>;
-  /** As {@link join}, with null where either table has no row. */
+  /** Like {@link join}, but includes the keys that only one table has. The joiner gets null for the missing row. */
   outerJoin<V2, R>(
     other: KTable<K, V2>,
     joiner: (value: V | null, other: V2 | null, key: K) => R,
@@ -415,7 +427,7 @@ type ProcessorStores = Readonly<Record<string, StoreOf<any, any>>>;
 
 /** A store that a processor declares. */
 interface StoreOf<K, V> extends HistoryOptions<K, V> {
-  /** Only carries the types for the compiler: no object has this field. */
+  /** A type-only field that lets the compiler infer the key and value types. It does not exist at run time. */
   readonly types?: readonly [K, V];
 }
 
@@ -449,30 +461,38 @@ interface ProcessorContext<K, V, S extends ProcessorStores = Record<never, never
     headers?: readonly Header[];
   }): void;
   /**
-   * Calls `act` whenever `every` has passed on a clock; returns a function that cancels the timer. Stream time is the
-   * largest timestamp so far: it does not advance without records.
+   * Calls `act` at intervals of `every`, in stream time or wall-clock time. Returns a function that cancels the timer.
+   * Stream time is the largest record timestamp so far, so it does not advance without records.
    */
   schedule(every: Duration, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   readonly streamTimeMs: number;
   readonly wallMs: number;
-  /** The source of the current record: empty and -1 in timers of the wall clock. */
+  /**
+   * The topic, offset and partition of the current record. In a wall-clock timer, the topic is empty and the offset is
+   * -1.
+   */
   readonly topic: string;
   readonly offset: number;
   readonly partition: number;
 }
 
 interface WindowStoreOf<K, V> extends StoreOf<K, V> {
-  /** How long a row stays, counted back from the latest time of all rows. */
+  /** How long rows are kept, measured back from the latest timestamp in the store. */
   readonly retention: Duration;
 }
 
-/** The rows of a processor that have a key and a time. They expire when they are older than the retention. */
+/**
+ * A processor's store whose rows are identified by a key and a timestamp. Rows expire when they are older than the
+ * retention.
+ */
 interface WindowStateStore<K, V> {
   get(key: K, timeMs: number): V | null;
-  /** Null removes the row. If the row has already expired, the current record counts as late. */
+  /**
+   * Stores a row; a null value removes it. If `timeMs` is older than the retention, the current record counts as late.
+   */
   put(key: K, timeMs: number, value: V | null): void;
   delete(key: K, timeMs: number): void;
-  /** The rows of a key from one time to another, both included, the oldest first. */
+  /** Returns the rows of `key` from `fromMs` to `toMs` (both inclusive), oldest first. */
   fetch(key: K, fromMs: number, toMs: number): Iterable<[timeMs: number, value: V]>;
   /** The rows of all keys from one time to another, both included. */
   fetchAll(fromMs: number, toMs: number): Iterable<[key: K, timeMs: number, value: V]>;
@@ -483,19 +503,25 @@ interface VersionedStoreOf<K, V> extends StoreOf<K, V> {
   readonly history: Duration;
 }
 
-/** The rows of a processor with their history (KIP-889). A change has the timestamp of the current record. */
+/**
+ * A processor's store that also keeps earlier values of each row (KIP-889). Each change gets the timestamp of the
+ * current record.
+ */
 interface VersionedStateStore<K, V> extends Pick<StateStore<K, V>, "put" | "delete"> {
-  /** The last value, or the value at `asOfMs`; null for times before the history. */
+  /**
+   * Returns the latest value of `key`, or its value at `asOfMs`. Returns null if `asOfMs` is older than the retained
+   * history.
+   */
   get(key: K, asOfMs?: number): V | null;
 }
 
-/** The rows that a processor stores. They survive restarts, as those of tables do. */
+/** A key-value store of a processor. Its rows survive restarts. */
 interface StateStore<K, V> {
   get(key: K): V | null;
-  /** Null removes the row. */
+  /** Stores a row. A null value removes the row. */
   put(key: K, value: V | null): void;
   delete(key: K): void;
-  /** All rows, in the order of the bytes of their keys. */
+  /** Iterates over all rows, sorted by the bytes of their keys. */
   all(): Iterable<[K, V]>;
   /** The rows from one key to another, both included. */
   range(from: K, to: K): Iterable<[K, V]>;
@@ -504,13 +530,16 @@ interface StateStore<K, V> {
 interface ProcessorRecord<K, V> {
   readonly key: K;
   readonly value: V;
-  /** Milliseconds since 1970. */
+  /** The record's timestamp, in Unix milliseconds. */
   readonly timestamp: number;
   readonly headers: readonly Header[];
 }
 
 interface ProcessorOptions<S extends ProcessorStores> {
-  /** Its stores, each with the topic `APPLICATION-STORE-changelog`. Equal `store()` objects share their rows. */
+  /**
+   * The processor's stores, each with a changelog topic `APPLICATION-STORE-changelog`. Processors that use the same
+   * `store()` object share its rows.
+   */
   readonly stores?: S;
 }
 
@@ -527,7 +556,7 @@ declare class GroupedTable<K, V> {
     subtractor: (all: V, value: V, key: K) => V,
     options?: StoreOptions<K, V>,
   ): KTable<K, V>;
-  /** As {@link reduce}, with a function that makes the first value. */
+  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
   aggregate<A>(
     initializer: () => A,
     adder: (aggregate: A, value: V, key: K) => A,
@@ -551,8 +580,9 @@ interface WindowOptions {
   /** How long after its end a window accepts late records; 0 when left out. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits each change (the default) or only its final value. As in Kafka Streams, the final value is
-   * lost when time jumps by more than the window size plus its grace. `suppress(untilWindowCloses())` does not lose it.
+   * Whether a window emits every update (the default) or only its final value. With "onClose", the final value is lost
+   * if time jumps by more than the window size plus its grace, as in Kafka Streams. `suppress(untilWindowCloses())`
+   * does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -576,7 +606,7 @@ declare class WindowedStream<K, V> {
     initial: A,
     options?: StoreOptions<K, NoInfer<A>>,
   ): KTable<Windowed<K>, A>;
-  /** As {@link reduce}, with a function that makes the first value. */
+  /** Like {@link reduce}, but `initializer` creates the initial aggregate. */
   aggregate<A>(
     initializer: () => A,
     aggregator: (aggregate: A, value: V, key: K) => A,
@@ -587,12 +617,12 @@ declare class WindowedStream<K, V> {
 /** A key in one window. The end of a time window is exclusive; a session ends with its last record. */
 interface Windowed<K> {
   readonly key: K;
-  /** Milliseconds since 1970. */
+  /** The start of the window, in Unix milliseconds. */
   readonly start: number;
   readonly end: number;
 }
 
-/** Windows that grow with each record and end after a gap. */
+/** Session windows: a window grows with each record, and ends after `gapMs` without records. */
 interface SessionWindows extends Window {
   readonly kind: "session";
   readonly gapMs: number;
@@ -604,9 +634,10 @@ interface Window {
 }
 
 /**
- * The records of a stream, grouped by key and session. A record between two sessions merges them and removes their
- * results, so aggregates need a merge function. Aggregates skip records without a key, and late records whose session
- * ended more than the gap plus its `grace` ago. Results stay in a store with a changelog for the same period.
+ * The records of a stream, grouped by key and session. A record that connects two sessions merges them and replaces
+ * their results, so aggregates need a merge function. Aggregates skip records without a key. They also skip a late
+ * record if its session ended more than the gap plus `grace` ago. Results stay in a store with a changelog for that
+ * same period.
  */
 declare class SessionWindowedStream<K, V> {
   /** Counts the records of each session. */
@@ -636,7 +667,7 @@ interface TimeWindows extends Window {
   readonly startMs: number;
 }
 
-/** A window for each set of records that are no further apart than the difference. */
+/** Sliding windows: one window for each set of records whose timestamps differ by at most `differenceMs`. */
 interface SlidingWindows extends Window {
   readonly kind: "sliding";
   readonly differenceMs: number;
@@ -669,13 +700,13 @@ interface CogroupedWindows<K, A> {
   aggregate(initializer: () => A, options?: StoreOptions<K, NoInfer<A>>): KTable<Windowed<K>, A>;
 }
 
-/** How near in time two records must be to be joined. */
+/** The time window of a join between two streams: how close two records' timestamps must be. */
 interface JoinWindows {
-  /** The maximum difference between their timestamps. */
+  /** The maximum difference between the timestamps of two joined records. */
   readonly within: Duration;
-  /** How much earlier the other record may be, if that is not `within`. */
+  /** How much earlier the other stream's record may be. Defaults to `within`. */
   readonly before?: Duration;
-  /** How much later the other record may be, if that is not `within`. */
+  /** How much later the other stream's record may be. Defaults to `within`. */
   readonly after?: Duration;
   /** How long to wait for late records; 0 when left out. */
   readonly grace?: Duration;
@@ -683,12 +714,14 @@ interface JoinWindows {
   readonly store?: string;
 }
 
-/** Called once for each task; returns the function for its records. */
+/** Creates a processor. It is called once for each task, and returns the function that handles the task's records. */
 type Processor<K, V, K2, V2, S extends ProcessorStores, R = void> = (
   context: ProcessorContext<K2, V2, S>,
 ) => (record: ProcessorRecord<K, V>) => R;
 
-/** If `R` is a generator, the type of `Field` in the records that it yields; else `Otherwise`. */
+/**
+ * The type of `Field` in the records that `R` yields, if `R` is a generator. In all other cases, the type `Otherwise`.
+ */
 type Yielded<R, Field extends string, Otherwise> = [R] extends [
   Generator<
     {
@@ -700,7 +733,10 @@ type Yielded<R, Field extends string, Otherwise> = [R] extends [
 ] ? T
   : Otherwise;
 
-/** As {@link Processor}, but forwarded records have the key of the current record; null in timers. */
+/**
+ * Like {@link Processor}, but a forwarded record always has the key of the current record. In a timer, that key is
+ * null.
+ */
 type ValueProcessor<K, V, V2, S extends ProcessorStores, R = void> = (
   context: Omit<ProcessorContext<K, V2, S>, "forward"> & {
     forward(record: {
@@ -735,7 +771,7 @@ declare function store<V, K = string>(
 ): VersionedStoreOf<K, V>;
 declare function store<V, K = string>(options?: StoreOptions<K, V>): StoreOf<K, V>;
 
-/** Declares a store for a processor whose rows have a key and a time. */
+/** Declares a window store for a processor. Its rows are identified by a key and a timestamp. */
 declare function windowStore<V, K = string>(
   options: StoreOptions<K, V> & {
     readonly retention: Duration;
@@ -759,10 +795,13 @@ declare function untilWindowCloses(
   options?: BufferOptions,
 ): (closesAfterMs: number | undefined) => Suppressed;
 
-/** Keys of sessions as Kafka Streams' `SessionWindowedSerde` writes them. */
+/** Returns a serde for the keys of session windows, in the format of Kafka Streams' `SessionWindowedSerde`. */
 declare function sessionWindowed<K>(key: SerdeOf<K>): Serde<Windowed<K>>;
 
-/** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the window size is not serialized. */
+/**
+ * Returns a serde for the keys of time windows, in the format of Kafka Streams' `TimeWindowedSerde`. That format omits
+ * the window size, so `size` must be given.
+ */
 declare function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed<K>>;
 
 /** Fixed-size windows that begin at intervals of `advance`. A record belongs to several windows. */
@@ -771,13 +810,13 @@ declare function hopping(size: Duration, advance: Duration, options?: WindowOpti
 /** Windows that end when a key has had no record for `gap`. */
 declare function session(gap: Duration, options?: WindowOptions): SessionWindows;
 
-/** A window for each set of records that are no further apart than `difference`. */
+/** Returns sliding windows: one window for each set of records whose timestamps differ by at most `difference`. */
 declare function sliding(difference: Duration, options?: WindowOptions): SlidingWindows;
 
 /** Adjacent windows that do not overlap. Each record belongs to exactly one window. */
 declare function tumbling(size: Duration, options?: WindowOptions): TimeWindows;
 
-/** One window without an end, for records from `start` on, in milliseconds since 1970. */
+/** Returns a single window that never ends. It includes all records from `start` (Unix milliseconds) on. */
 declare function unlimited(options?: {
   readonly start?: number;
 }): TimeWindows;

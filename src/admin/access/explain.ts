@@ -36,7 +36,7 @@ export const explainAccess = operation({
   tag: "Access",
   summary: "Shows what a user may do, or who may use a resource, with the ACL that decides",
   description:
-    "An operation without an entry is denied. Two configs of the brokers come on top: `super.users` may do " +
+    "An operation without an entry is denied. Two broker configs also apply: `super.users` may do " +
     "everything, and `allow.everyone.if.no.acl.found` opens resources without any ACL.",
   needs: [ClusterRight.DESCRIBE],
   input: { user: optional(aclUser), resource: optional(aclResource) },

@@ -59,7 +59,9 @@ export const resetGroup = operation({
     })),
     to: optional(position("The new position:")),
     shift: optional(
-      integer({ description: "Instead of `to`: the number of offsets to move; negative is back." }),
+      integer({
+        description: "Instead of `to`: the number of offsets to move; a negative number moves backward.",
+      }),
     ),
     share: withDefault(boolean({ description: "If the group does not exist, create a share group." }), false),
     dryRun: withDefault(boolean({ description: "Only show what would change." }), false),

@@ -20,7 +20,7 @@ const member = named(
   "GroupMember",
   struct({
     memberId: string(),
-    groupInstanceId: nullable(string({ description: "Of a static member (KIP-345)." })),
+    groupInstanceId: nullable(string({ description: "The instance id of a static member (KIP-345)." })),
     clientId: string(),
     host: string(),
     assigned: nullable(

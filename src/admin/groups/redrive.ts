@@ -47,10 +47,10 @@ export const redriveGroup = operation({
     group: groupId,
     from: optional(position("Where to begin in the dead-letter topic, instead of after the last redrive:")),
     limit: withDefault(
-      integer({ description: "The most letters to take.", minimum: 1, maximum: 1_000_000 }),
+      integer({ description: "The maximum number of dead letters to read.", minimum: 1, maximum: 1_000_000 }),
       100_000,
     ),
-    dryRun: withDefault(boolean({ description: "Only count the letters." }), false),
+    dryRun: withDefault(boolean({ description: "Only count the dead letters." }), false),
   },
   output: struct({
     topic: string({ description: "The dead-letter topic." }),

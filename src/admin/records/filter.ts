@@ -74,7 +74,11 @@ export async function parseFilter(text: string): Promise<Filter> {
   try {
     root = jsep(text);
   } catch (error) {
-    throw invalid(`${messageOf(error)}${/[^=!<>]=[^=>]/.test(text) ? "; == compares" : ""}`);
+    throw invalid(
+      `${messageOf(error)}${
+        /[^=!<>]=[^=>]/.test(text) ? "; a single = is not supported, == compares values" : ""
+      }`,
+    );
   }
   const patterns = text.includes("/") ? (await import("re2js")).RE2JS : null;
   const evaluate = new Compiler(patterns, text.length).compile(root);

@@ -97,7 +97,7 @@ export const listProducers = operation({
       producerId: long(),
       producerEpoch: integer(),
       lastSequence: integer(),
-      lastTimestamp: long({ description: "Of its last record, in Unix milliseconds." }),
+      lastTimestamp: long({ description: "The timestamp of its last record, in Unix milliseconds." }),
       transactionStartOffset: nullable(integer({ description: "Null without an open transaction." })),
     })),
   }),

@@ -29,7 +29,7 @@ export const partitionState = named(
       integer({ description: "The offset of the next record; null when the leader does not respond." }),
     ),
     sizeBytes: nullable(
-      integer({ description: "On the disk of the leader; null when the leader does not respond." }),
+      integer({ description: "The size on the leader's disk; null when the leader does not respond." }),
     ),
     localStartOffset: nullable(
       integer({
@@ -41,8 +41,10 @@ export const partitionState = named(
       named(
         "RemoteStorage",
         struct({
-          sizeBytes: integer({ description: "In remote storage." }),
-          copyLagBytes: integer({ description: "Closed segments that are not copied there yet." }),
+          sizeBytes: integer({ description: "The size in remote storage." }),
+          copyLagBytes: integer({
+            description: "The size of the closed segments that are not yet in remote storage.",
+          }),
           failure: nullable(string({ description: "The error of the last request to the store, or null." })),
         }),
       ),

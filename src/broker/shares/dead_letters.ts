@@ -78,7 +78,7 @@ export class DeadLetterWriter {
       } catch (error) {
         const isRetriable = error instanceof LetterError && error.isRetriable;
         const retries = this.#share.config.hasWholeLetters || (isRetriable && attempt < MAX_ATTEMPTS);
-        const outcome = retries ? "the records wait" : "the records are dropped";
+        const outcome = retries ? "the write will be retried" : "the records are dropped";
         this.#broker.shares.counters.deadLetterFailures++;
         this.#share.warn(`failed to write dead letters; ${outcome}`, { reason: messageOf(error) });
         if (retries) await timers.sleep(backoffMs(attempt++, RETRY, random));

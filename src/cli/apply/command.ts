@@ -11,7 +11,7 @@ const applyFlags = {
   plan: toggle(["--plan", "--dry-run"], message`Only show the changes.`),
   prune: toggle(
     "--prune",
-    message`Also delete what the sections of the file do not name. Asks first; missing sections stay as they are.`,
+    message`Also delete resources that the file does not list, after a confirmation. Sections that the file omits are not pruned.`,
   ),
   yes: yesFlag,
   resetSecrets: toggle(
@@ -26,7 +26,7 @@ export const applyCommand = defineCommand({
   options: applyFlags,
   sharedOptions: { ...registryFlags, ...outputFlags },
   description:
-    message`Makes topics, configs, users, ACLs, quotas and schemas as a YAML file says, and prints the changes. The whole file is checked before anything changes. The file - is standard input. See "sluice help cluster-file".`,
+    message`Makes topics, configs, users, ACLs, quotas and schemas match a YAML file, and prints the changes. The whole file is checked before anything changes. The file - is standard input. See "sluice help cluster-file".`,
   examples: [
     ["sluice apply cluster.yaml --plan", "Show the difference between the file and the cluster"],
     ["sluice apply cluster.yaml", "Create and change; nothing is deleted"],
@@ -49,7 +49,7 @@ export const exportCommand = defineCommand({
   options: exportFlags,
   sharedOptions: registryFlags,
   description:
-    message`Prints the topics, configs, users, ACLs, quotas and schemas of any Kafka as a file for "sluice apply". Environment variables stand for its secrets.`,
+    message`Prints the topics, configs, users, ACLs, quotas and schemas of any Kafka as a file for "sluice apply". Secrets are replaced by environment variables.`,
   examples: [
     ["sluice export > cluster.yaml", "Save the settings of a cluster"],
     ["sluice export --only topics --context production | sluice apply -", "Copy the topics, without records"],

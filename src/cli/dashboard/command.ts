@@ -17,16 +17,16 @@ import { parseUrl } from "../shared/schemas/registry_url.ts";
 const flags = {
   http: optional(option("--http", address, {
     description:
-      message`Where to serve (127.0.0.1:8080 unless set, or a free port when that is taken). Beyond loopback, people log in as users of the cluster.`,
+      message`The address to listen on (default: 127.0.0.1:8080, or a free port if that is in use). On a non-loopback address, visitors must log in as users of the cluster.`,
   })),
   httpTls: optional(option("--http-tls", string({ metavar: "FILE" }), {
     description: message`Serve HTTPS with the certificate and the private key in this PEM file.`,
   })),
   hosts: multiple(option("--allow-host", string({ metavar: "NAME" }), {
     description:
-      message`A name under which browsers reach it, beside localhost and this machine's name. May be repeated.`,
+      message`A host name that browsers may use for the dashboard, in addition to localhost and this machine's name. May be repeated.`,
   })),
-  login: toggle("--login", message`Ask for a login on loopback, too, such as behind a proxy.`),
+  login: toggle("--login", message`Require a login even on a loopback address, for example behind a proxy.`),
   noLogin: toggle(
     "--no-login",
     message`Never ask for a login: everybody acts with the login of this command.`,
@@ -34,7 +34,7 @@ const flags = {
   readOnly: toggle("--read-only", message`Refuse every request that could change something.`),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:
-      message`The schema registry. Otherwise that of SLUICE_REGISTRY, the context, or the cluster.`,
+      message`The URL of the schema registry. Default: SLUICE_REGISTRY, or the registry of the context or the cluster.`,
   })),
 };
 

@@ -104,7 +104,7 @@ export type ProduceOptions = ValuesOf<typeof flags & typeof inputFlags> & Connec
 
 export const produceCommand = defineCommand({
   options: flags,
-  section: { title: "Other input than lines", options: inputFlags },
+  section: { title: "Other kinds of input", options: inputFlags },
   sharedOptions: connectionFlags,
   description:
     message`Sends each line of standard input or of a file as a record. A missing topic is created if the brokers allow it. Exits with 1 when a record could not be stored.`,

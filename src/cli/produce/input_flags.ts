@@ -29,17 +29,17 @@ export const inputFlags = {
   whole: toggle("--whole", message`Send the whole file or input as one record, byte for byte.`),
   template: optional(option("--template", text, {
     description:
-      message`Make the lines from a text with {{n}}, {{uuid}}, {{time}}, {{timestamp}}, {{random MIN MAX}} and {{pick A B ...}}.`,
+      message`Generate the lines from a template with the placeholders {{n}}, {{uuid}}, {{time}}, {{timestamp}}, {{random MIN MAX}} and {{pick A B ...}}.`,
   })),
   count: optional(option("-n", "--count", integer({ metavar: "N", min: 1 }), {
     description: message`How many records --template makes (default: 1).`,
   })),
   keyColumn: optional(option("--key-column", column, {
-    description: message`The column of CSV that is also the key.`,
+    description: message`The CSV column to use as the record key.`,
   })),
   jsonColumns: multiple(option("--json-column", column, {
     description:
-      message`A column of CSV with numbers, true, false or other JSON; an empty cell is null. Other columns are text. May be repeated.`,
+      message`Parse this CSV column as JSON, such as numbers, true or false; an empty cell is null. Other columns are text. May be repeated.`,
   })),
   delimiter: optional(option("--delimiter", delimiter, {
     description: message`The delimiter of CSV (default: the comma, semicolon or tab in its header line).`,

@@ -64,7 +64,7 @@ export const workCommand = defineCommand({
     message`Runs a command for each record of a topic, as a member of a share group. The command gets the value on standard input, and the key and headers in SLUICE_KEY and SLUICE_HEADER_NAME. Exit code 0 accepts the record, 65 rejects it, and any other retries it. On SIGTERM or Ctrl-C the running jobs finish first.`,
   examples: [
     ["sluice work jobs -- ./resize.sh", "One job after the other"],
-    ["sluice work jobs --parallel 8 --timeout 5m --exit -- ./resize.sh", "Work off the backlog, then exit"],
+    ["sluice work jobs --parallel 8 --timeout 5m --exit -- ./resize.sh", "Process the backlog, then exit"],
     ["sluice work jobs --post http://127.0.0.1:3000/resize", "Let a service do the jobs"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runWork(options, context),

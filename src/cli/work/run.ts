@@ -12,7 +12,8 @@ import { commandJobs } from "./command_jobs.ts";
 import type { Jobs } from "./jobs.ts";
 import { serviceJobs } from "./service_jobs.ts";
 
-const WAITING = "waiting for unfinished records: they are not due yet, wait for a retry or a dead letter, " +
+const WAITING =
+  "waiting for unfinished records: they are not due yet, are waiting for a retry or for the dead-letter topic, " +
   "or are held by other workers";
 
 export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {

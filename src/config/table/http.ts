@@ -41,7 +41,7 @@ export const httpConfigs = {
     acts: true,
     own: true,
   }),
-  "http.max.header.bytes": int("The largest size of all headers of an HTTP request.", 16_384, {
+  "http.max.header.bytes": int("The maximum total size of the headers of an HTTP request.", 16_384, {
     min: 1024,
     acts: true,
     own: true,

@@ -24,14 +24,14 @@ export interface Operations<Options> {
     readonly startOffset: number | null;
     /** The offset of the next record; null when the leader does not respond. */
     readonly endOffset: number | null;
-    /** On the disk of the leader; null when the leader does not respond. */
+    /** The size on the leader's disk; null when the leader does not respond. */
     readonly sizeBytes: number | null;
     /** The first offset on the disk; earlier ones are in remote storage. Null when the leader does not respond. */
     readonly localStartOffset: number | null;
     readonly remote: {
-      /** In remote storage. */
+      /** The size in remote storage. */
       readonly sizeBytes: number;
-      /** Closed segments that are not copied there yet. */
+      /** The size of the closed segments that are not yet in remote storage. */
       readonly copyLagBytes: number;
       /** The error of the last request to the store, or null. */
       readonly failure: string | null;
@@ -71,14 +71,14 @@ export interface Operations<Options> {
       readonly startOffset: number | null;
       /** The offset of the next record; null when the leader does not respond. */
       readonly endOffset: number | null;
-      /** On the disk of the leader; null when the leader does not respond. */
+      /** The size on the leader's disk; null when the leader does not respond. */
       readonly sizeBytes: number | null;
       /** The first offset on the disk; earlier ones are in remote storage. Null when the leader does not respond. */
       readonly localStartOffset: number | null;
       readonly remote: {
-        /** In remote storage. */
+        /** The size in remote storage. */
         readonly sizeBytes: number;
-        /** Closed segments that are not copied there yet. */
+        /** The size of the closed segments that are not yet in remote storage. */
         readonly copyLagBytes: number;
         /** The error of the last request to the store, or null. */
         readonly failure: string | null;
@@ -116,7 +116,7 @@ export interface Operations<Options> {
       readonly producerId: number | bigint;
       readonly producerEpoch: number;
       readonly lastSequence: number;
-      /** Of its last record, in Unix milliseconds. */
+      /** The timestamp of its last record, in Unix milliseconds. */
       readonly lastTimestamp: number | bigint;
       /** Null without an open transaction. */
       readonly transactionStartOffset: number | null;
@@ -227,7 +227,7 @@ export interface Operations<Options> {
     readonly lag: number;
     readonly members: ReadonlyArray<{
       readonly memberId: string;
-      /** Of a static member (KIP-345). */
+      /** The instance id of a static member (KIP-345). */
       readonly groupInstanceId: string | null;
       readonly clientId: string;
       readonly host: string;
@@ -296,7 +296,7 @@ export interface Operations<Options> {
     }>;
     /** The new position: `earliest`, `latest`, an offset, `-N` for N records before the end, `@` and Unix milliseconds, or a time such as `2026-01-31T12:00:00Z`. */
     readonly to?: string;
-    /** Instead of `to`: the number of offsets to move; negative is back. */
+    /** Instead of `to`: the number of offsets to move; a negative number moves backward. */
     readonly shift?: number;
     /** If the group does not exist, create a share group. */
     readonly share?: boolean;
@@ -323,9 +323,9 @@ export interface Operations<Options> {
     readonly group: string;
     /** Where to begin in the dead-letter topic, instead of after the last redrive: `earliest`, `latest`, an offset, `-N` for N records before the end, `@` and Unix milliseconds, or a time such as `2026-01-31T12:00:00Z`. */
     readonly from?: string;
-    /** The most letters to take. */
+    /** The maximum number of dead letters to read. */
     readonly limit?: number;
-    /** Only count the letters. */
+    /** Only count the dead letters. */
     readonly dryRun?: boolean;
   }, options?: Options): Promise<{
     /** The dead-letter topic. */
@@ -350,7 +350,7 @@ export interface Operations<Options> {
       readonly topic: string;
       /** The number of a partition, from 0. */
       readonly partition: number;
-      /** The brokers that have it. */
+      /** The brokers that have the partition now. */
       readonly from: ReadonlyArray<number>;
       /** The new brokers, the preferred leader first. */
       readonly to: ReadonlyArray<number>;
@@ -554,7 +554,7 @@ export interface Operations<Options> {
     }>;
   }>;
 
-  /** Shows what a user may do, or who may use a resource, with the ACL that decides. An operation without an entry is denied. Two configs of the brokers come on top: `super.users` may do everything, and `allow.everyone.if.no.acl.found` opens resources without any ACL. */
+  /** Shows what a user may do, or who may use a resource, with the ACL that decides. An operation without an entry is denied. Two broker configs also apply: `super.users` may do everything, and `allow.everyone.if.no.acl.found` opens resources without any ACL. */
   explainAccess(input?: {
     /** A user; `*` is everybody. */
     readonly user?: string;

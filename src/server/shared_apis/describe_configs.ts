@@ -142,7 +142,7 @@ function rowsOf(
       if (resourceName === "") return nameless("group");
       return describeGroup(config, source.configsOf(resourceType, resourceName));
     case ResourceType.CLIENT_METRICS:
-      if (resourceName === "") return nameless("subscription to client metrics");
+      if (resourceName === "") return nameless("client metrics subscription");
       return describeClientMetrics(source.configsOf(resourceType, resourceName));
     default:
       return {

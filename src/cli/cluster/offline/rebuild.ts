@@ -99,7 +99,7 @@ function nextSteps(
   const join = others.map((id) =>
     `  sluice broker --data-dir NEW --node-id ${id} ${settings} --join HOST:9092\n`
   );
-  return `\n"${directory}" is node ${nodeId} of this cluster now. Start it with its previous settings:\n${start}` +
+  return `\n"${directory}" is now the data directory of node ${nodeId}. Start it with its previous settings:\n${start}` +
     (join.length === 0
       ? ""
       : `Then start the other nodes, each with an empty directory:\n${join.slice(0, 4).join("")}`) +

@@ -87,7 +87,7 @@ export const brokerFlags = {
   })),
   apply: optional(option("--apply", string({ metavar: "FILE" }), {
     description:
-      message`Make topics, users, ACLs and more as a cluster file says, before the broker reports that it is ready. Nothing is deleted.`,
+      message`Make topics, users, ACLs and more match a cluster file, before the broker reports that it is ready. Nothing is deleted.`,
   })),
   readOnlyFrom: optional(option("--read-only-from", string({ metavar: "URL" }), {
     description:

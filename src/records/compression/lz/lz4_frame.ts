@@ -52,7 +52,7 @@ function readDescriptor(bytes: Uint8Array, at: number): FrameDescriptor {
   need("lz4", bytes, at, 3, "a frame header");
   const flags = bytes[at]!;
   const descriptor = bytes[at + 1]!;
-  if (flags >>> 6 !== 1) throw corrupt("lz4", `frame version ${flags >>> 6}`);
+  if (flags >>> 6 !== 1) throw corrupt("lz4", `unsupported frame version ${flags >>> 6}`);
   if ((flags & 2) !== 0 || (descriptor & 0x8f) !== 0) throw corrupt("lz4", "reserved bits are set");
   if ((flags & 1) !== 0) throw corrupt("lz4", "a frame needs a dictionary");
   const sizeCode = descriptor >>> 4;
@@ -90,7 +90,9 @@ function* readFrame(bytes: Uint8Array, from: number, output: Output): Generator<
     at += 4;
     if (word === 0) break;
     const size = word % UNCOMPRESSED_BIT;
-    if (size > frame.maxBlockBytes) throw corrupt("lz4", `a block of ${size} bytes`);
+    if (size > frame.maxBlockBytes) {
+      throw corrupt("lz4", `a block of ${size} bytes exceeds the frame's maximum block size`);
+    }
     need("lz4", bytes, at, size + (frame.blockChecksums ? 4 : 0), "a block");
     if (frame.blockChecksums && xxh32(bytes, at, at + size) !== uint32At(bytes, at + size)) {
       throw corrupt("lz4", "block checksum mismatch");

@@ -146,7 +146,7 @@ export class Machine {
       logger.info("restarted all brokers");
       void this.shrink();
     } catch (error) {
-      logger.error("the brokers keep running unchanged", { reason: messageOf(error) });
+      logger.error("restart failed; the brokers keep running unchanged", { reason: messageOf(error) });
     } finally {
       this.#isRestarting = false;
     }
