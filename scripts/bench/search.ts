@@ -14,7 +14,9 @@ import { cpuSeconds } from "./peers/process.ts";
 
 const count = numberOption("records", 1_000_000);
 
+/** The first search also pays for compiling the code and for reads from the disk, so it is repeated. */
 const searches: readonly Readonly<Record<string, string>>[] = [
+  { value: "needle" },
   { value: "needle" },
   { value: "NEEDLE", ignoreCase: "true", order: "newest" },
   { filter: 'value.total > 100 && value.state == "needle"', order: "newest" },

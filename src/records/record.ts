@@ -170,6 +170,16 @@ export class RecordCursor {
     return this.#keyAt + Math.max(0, this.#keyLength);
   }
 
+  /** Where in {@link payload} the value begins, which saves the view of {@link value}. */
+  get valueAt(): number {
+    return this.#valueAt;
+  }
+
+  /** Where in {@link payload} the value ends. */
+  get valueEnd(): number {
+    return this.#valueAt + Math.max(0, this.#valueLength);
+  }
+
   get hasValue(): boolean {
     return this.#valueLength >= 0;
   }

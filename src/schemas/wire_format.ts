@@ -51,6 +51,11 @@ export function schemaDataOf(
   return withName(bytes);
 }
 
+/** Whether a key or value with this first byte may begin with a schema's id or GUID. */
+export function mayNameSchema(firstByte: number | undefined): boolean {
+  return firstByte === ID || firstByte === GUID;
+}
+
 function withName(bytes: Uint8Array): SchemaData | null {
   if (bytes[0] === ID && bytes.length >= ID_BYTES) {
     return { schema: idIn(bytes), data: bytes.subarray(ID_BYTES), isInHeader: false };

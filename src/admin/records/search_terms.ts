@@ -1,6 +1,7 @@
 /** Builds a record filter from search terms for the key, the value and the headers, and from a filter expression. */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { RecordCursor } from "../../records/record.ts";
 import type { Filter } from "./filter.ts";
 import { boolean, optional, string, withDefault } from "../schema.ts";
 
@@ -50,20 +51,34 @@ export interface SearchTerms {
 type RecordTest = Filter["matches"];
 
 /**
- * Builds a filter that matches a record only if all given search terms match. Throws `UsageError` for an invalid filter
- * expression.
+ * Whether a range of bytes contains a text. A record that was not decoded is searched in its batch, because a view of
+ * its value would cost as much as the search.
  */
+type Finder = (bytes: Uint8Array, from: number, to: number) => boolean;
+
+const isInAny = (contains: Finder, ...parts: (Uint8Array | null | undefined)[]) =>
+  parts.some((bytes) => !!bytes && contains(bytes, 0, bytes.length));
+
+/** The filter for some terms, all of which must match. Throws `UsageError` for an invalid expression. */
 export async function recordFilter(
   { key, value, header, filter, ignoreCase = false }: SearchTerms,
 ): Promise<Filter> {
   const tests: RecordTest[] = [];
   if (key !== undefined) {
     const contains = textFinder(key, ignoreCase);
-    tests.push((record) => contains(record.key) || contains(record.decodedKey?.json));
+    tests.push((record) =>
+      record instanceof RecordCursor
+        ? record.hasKey && contains(record.payload, record.keyAt, record.keyEnd)
+        : isInAny(contains, record.key, record.decodedKey?.json)
+    );
   }
   if (value !== undefined) {
     const contains = textFinder(value, ignoreCase);
-    tests.push((record) => contains(record.value) || contains(record.decodedValue?.json));
+    tests.push((record) =>
+      record instanceof RecordCursor
+        ? record.hasValue && contains(record.payload, record.valueAt, record.valueEnd)
+        : isInAny(contains, record.value, record.decodedValue?.json)
+    );
   }
   if (header !== undefined) tests.push(hasHeader(header));
   const expression = filter === undefined ? null : await (await import("./filter.ts")).parseFilter(filter);
@@ -76,15 +91,14 @@ export async function recordFilter(
   };
 }
 
-/**
- * Returns a function that tests whether bytes contain `term`. It also matches characters in their JSON-escaped form,
- * such as `\u00e9`.
- */
-function textFinder(term: string, ignoreCase: boolean): ReturnType<typeof finderOf> {
+/** Also finds characters that JSON writers often escape, such as `\u00e9`. */
+function textFinder(term: string, ignoreCase: boolean): Finder {
   const contains = finderOf(term, ignoreCase);
   if (!/[^ -~]|[<>&'=+]/.test(term)) return contains;
   const hasEscape = finderOf("\\u", false);
-  return (bytes) => contains(bytes) || (hasEscape(bytes) && contains(unescaped(bytes!)));
+  return (bytes, from, to) =>
+    contains(bytes, from, to) ||
+    (hasEscape(bytes, from, to) && isInAny(contains, unescaped(bytes.subarray(from, to))));
 }
 
 function unescaped(bytes: Uint8Array): Uint8Array {
@@ -98,20 +112,19 @@ function unescaped(bytes: Uint8Array): Uint8Array {
 
 const lowerAscii = (byte: number) => byte >= 65 && byte <= 90 ? byte + 32 : byte;
 
-/** Returns a function that tests whether bytes contain the text `term`. */
-function finderOf(term: string, ignoreCase: boolean): (bytes: Uint8Array | null | undefined) => boolean {
+function finderOf(term: string, ignoreCase: boolean): Finder {
   const text = ignoreCase ? term.toLowerCase() : term;
   const wanted = encodeUtf8(text);
   if (ignoreCase && wanted.length !== text.length) {
-    return (bytes) => !!bytes && decodeUtf8(bytes, 0, bytes.length).toLowerCase().includes(text);
+    return (bytes, from, to) => decodeUtf8(bytes, from, to).toLowerCase().includes(text);
   }
   // Horspool's algorithm: the last byte at the current position determines how far the search may skip ahead.
   const fold = Uint8Array.from({ length: 256 }, (_, byte) => ignoreCase ? lowerAscii(byte) : byte);
   const last = wanted.length - 1;
   const jumps = Int32Array.from(fold, (byte) => last - wanted.subarray(0, last).lastIndexOf(byte));
-  return (bytes) => {
-    if (!bytes) return false;
-    for (let end = last; end < bytes.length; end += jumps[bytes[end]!]!) {
+  if (last < 0) return () => true;
+  return (bytes, from, to) => {
+    for (let end = from + last; end < to; end += jumps[bytes[end]!]!) {
       let back = 0;
       while (back <= last && fold[bytes[end - back]!] === wanted[last - back]) back++;
       if (back > last) return true;

@@ -6,7 +6,8 @@
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { WrittenJson } from "../../core/text/exact_json.ts";
-import { type RecordPart, type SchemaData, schemaDataOf } from "../../schemas/wire_format.ts";
+import { RecordCursor } from "../../records/record.ts";
+import { mayNameSchema, type RecordPart, type SchemaData, schemaDataOf } from "../../schemas/wire_format.ts";
 import type { FencedSchema } from "../fence/fenced_schema.ts";
 import { type Item, JOB_BYTES, JOB_ITEMS, type Outcome, outcomesOf } from "../fence/record_jobs.ts";
 import {
@@ -121,11 +122,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       return this.#show(records, fetched, visit, reading);
     };
     await walk((record) => {
-      const { key, value, headers } = record;
-      const isPlain = group.length === 0 && !isChosen && schemaDataOf("key", key, headers) === null &&
-        schemaDataOf("value", value, headers) === null;
-      if (isPlain) return visit(record);
-      const { offset, timestamp } = record;
+      if (group.length === 0 && !isChosen && isPlain(record)) return visit(record);
+      const { offset, timestamp, key, value, headers } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
       // Eight bytes may be a plain number instead of a schema id. Collects a larger group then, because the
@@ -222,6 +220,18 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     });
     return pending;
   }
+}
+
+/** Whether a record names no schema. */
+function isPlain(record: FetchedRecord): boolean {
+  const { headers } = record;
+  // The first bytes decide for most records. Views of the key and value would cost more than the rest of a search.
+  if (record instanceof RecordCursor && headers.length === 0) {
+    const { payload, keyAt, valueAt } = record;
+    if (!mayNameSchema(payload[keyAt]) && !mayNameSchema(payload[valueAt])) return true;
+  }
+  return schemaDataOf("key", record.key, headers) === null &&
+    schemaDataOf("value", record.value, headers) === null;
 }
 
 /**
