@@ -28,7 +28,8 @@ export class BrokerError extends Error {
    */
   constructor(action: string, code: number, detail?: string | null) {
     const info = errorInfo(code);
-    const reason = detail || meaningOf(code);
+    // Kafka begins some refusals with a dump of its Java objects.
+    const reason = detail?.replace(/^Request Request\(.*\) needs /s, "the user needs ") || meaningOf(code);
     super(`${action}: ${reason === undefined ? info.name : `${reason} (${info.name})`}`);
     this.code = code;
     this.retriable = info.retriable;

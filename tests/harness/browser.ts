@@ -41,6 +41,8 @@ export interface WatchedPage {
   readonly complaints: string[];
   /** Bytes that came over the wire, streams left out. */
   bytes(): Promise<number>;
+  /** Changes the window, which is much cheaper than another page. */
+  resize(window?: Window): Promise<void>;
 }
 
 export class TestBrowser implements AsyncDisposable {
@@ -58,7 +60,12 @@ export class TestBrowser implements AsyncDisposable {
   }
 
   async show({ width, height, colours }: Window = wideWindow): Promise<WatchedPage> {
-    const page = await this.#browser.newPage({ viewport: { width, height }, colorScheme: colours });
+    // Without a graphics card, an animation takes much of a core.
+    const page = await this.#browser.newPage({
+      viewport: { width, height },
+      colorScheme: colours,
+      reducedMotion: "reduce",
+    });
     page.setDefaultTimeout(60_000);
     const complaints: string[] = [];
     const sizes: Promise<number>[] = [];
@@ -75,7 +82,15 @@ export class TestBrowser implements AsyncDisposable {
       });
     });
     const bytes = async () => (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
-    return { page, complaints, bytes };
+    const resize = async ({ width, height, colours }: Window = wideWindow) => {
+      await page.setViewportSize({ width, height });
+      await page.emulateMedia({ colorScheme: colours });
+    };
+    return { page, complaints, bytes, resize };
+  }
+
+  async closePages(): Promise<void> {
+    await Promise.all(this.#browser.contexts().map((context) => context.close()));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -2,10 +2,6 @@
 
 import assert from "node:assert/strict";
 import { stream } from "../../src/stream/index.ts";
-import { Producer } from "../../src/client/producer/producer.ts";
-import { storeRecords } from "../../src/client/producer/store_records.ts";
-import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import { PROGRAM_LOGS_TOPIC } from "../../src/protocol/records/stream_programs.ts";
 import { deployment, report } from "../../src/stream/deploy/programs.ts";
 import { createProgramTopics, storePrograms } from "../../src/stream/deploy/topic.ts";
 import { findBrowser, TestBrowser } from "../harness/browser.ts";
@@ -68,24 +64,6 @@ Deno.test({
     await storePrograms(cluster, [report("shop", 1, { ...status, state: "running", reason: null })]);
     await programs.getByText("running").waitFor();
     await programs.getByText("no total").waitFor();
-
-    const line = { key: encodeUtf8("shop"), value: encodeUtf8("<b>printed</b>"), partition: 0 };
-    const producer = new Producer(cluster, { idempotent: false });
-    await storeRecords(producer, PROGRAM_LOGS_TOPIC, [line]);
-    await producer.close();
-    await page.getByRole("link", { name: "Programs", exact: true }).click();
-    await page.getByRole("region", { name: "Programs", exact: true }).getByRole("link", { name: "shop" })
-      .click();
-    await page.getByText("<b>printed</b>").waitFor();
-    for (const action of ["Pause", "Resume"]) {
-      await page.getByRole("button", { name: `${action} shop` }).click();
-      await page.getByRole("dialog").getByRole("button", { name: action }).click();
-    }
-    await page.getByRole("button", { name: "Pause shop" }).waitFor();
-    await page.getByRole("button", { name: "Remove" }).click();
-    await page.getByLabel("Type shop to confirm").fill("shop");
-    await page.getByRole("button", { name: "Delete permanently" }).click();
-    await page.getByText("No programs").waitFor();
     assert.deepEqual(complaints, []);
   },
 });

@@ -9,6 +9,7 @@ import type { Past } from "../../src/http/dashboard/picture.ts";
 import { findBrowser, TestBrowser, type WatchedPage, type Window } from "../harness/browser.ts";
 import { DemoProcess } from "../harness/demo.ts";
 import { becomes } from "../harness/eventually.ts";
+import { fitsAndEscapes, isSound } from "../harness/page_checks.ts";
 
 const browserPath = findBrowser();
 const MOVES_WITHIN_MS = 120_000;
@@ -18,19 +19,20 @@ const windows: readonly Window[] = [
   { width: 1920, height: 1080, colours: "light" },
 ];
 
+/** Each with a text that shows that its data have arrived. */
 const screens = [
-  "#/",
-  "#/brokers",
-  "#/topics",
-  "#/topics/orders",
-  "#/topics/orders/records",
-  "#/topics/orders/configs",
-  "#/groups",
-  "#/groups/billing",
-  "#/flow",
-  "#/quorum",
-  "#/laboratory",
-];
+  ["#/", /Busiest topics.*orders.*Groups by lag.*billing/s],
+  ["#/brokers", /Broker 3.*orders/s],
+  ["#/topics", /orders/],
+  ["#/topics/orders", /Leader/],
+  ["#/topics/orders/records", /\d+ matches/],
+  ["#/topics/orders/configs", /retention\.ms/],
+  ["#/groups", /billing/],
+  ["#/groups/billing", /Member id/],
+  ["#/flow", /billing takes/],
+  ["#/quorum", /Node 3/],
+  ["#/laboratory", /Node 3/],
+] as const;
 
 async function go(page: Page, place: string): Promise<void> {
   await page.evaluate((hash) => {
@@ -235,6 +237,7 @@ async function flowAndQuorumAreDrawn({ page }: WatchedPage): Promise<void> {
 }
 
 async function keyboardAndThemes({ page }: WatchedPage, url: string): Promise<void> {
+  await page.goto("about:blank");
   await page.goto(`${url}#/topics`);
   await page.getByRole("heading", { name: "Topics", level: 1 }).waitFor();
   await page.keyboard.press("Tab");
@@ -257,26 +260,28 @@ async function keyboardAndThemes({ page }: WatchedPage, url: string): Promise<vo
   assert.equal(await ground(), light);
 }
 
-/** No screen is wider than its window, and everything that can be used has a name. */
-async function everyScreenFits({ page }: WatchedPage, url: string): Promise<void> {
-  await page.goto(url);
-  for (const screen of screens) {
+/** With several brokers and with traffic, no screen is wider than its window, and every control has a name. */
+async function everyScreenFits({ page }: WatchedPage): Promise<void> {
+  for (const [screen, text] of screens) {
     await go(page, screen);
-    await page.getByRole("heading", { level: 1 }).waitFor();
-    await page.waitForTimeout(1_200);
-    const { beyond, nameless } = await page.evaluate(() => {
-      const { scrollWidth, clientWidth } = document.documentElement;
+    await shows(page, "main", text);
+    await fitsAndEscapes(page);
+    const nameless = await page.evaluate(() => {
       const used = [...document.querySelectorAll<HTMLElement>("button, a, input, select, textarea")];
       const nameOf = (one: HTMLElement) =>
         one.getAttribute("aria-label") || one.textContent?.trim() ||
         (one as HTMLInputElement).labels?.[0]?.textContent;
-      return {
-        beyond: scrollWidth - clientWidth,
-        nameless: used.filter((one) => !nameOf(one)).map((one) => one.outerHTML),
-      };
+      return used.filter((one) => !nameOf(one)).map((one) => one.outerHTML);
     });
-    assert.deepEqual({ screen, beyond, nameless }, { screen, beyond: 0, nameless: [] });
+    assert.deepEqual({ screen, nameless }, { screen, nameless: [] });
   }
+}
+
+/** Only the demo has this page. */
+async function laboratoryIsSound({ page }: WatchedPage): Promise<void> {
+  await go(page, "#/laboratory");
+  await shows(page, 'article[aria-label="Node 3"]', "Runs");
+  await isSound(page);
 }
 
 /** What matters most of a row is in sight on a phone, without scrolling to the side. */
@@ -299,8 +304,9 @@ async function rowsFitAPhone({ page }: WatchedPage, url: string): Promise<void> 
 
 /** The charts of a page that has just been opened show the time before it was. */
 async function chartsBeginBefore({ page }: WatchedPage, url: string): Promise<void> {
-  const { times } = await (await fetch(`${url}dashboard/history`)).json() as Past;
-  assert(times.length >= 3, `${times.length} samples`);
+  const samples = async () => (await (await fetch(`${url}dashboard/history`)).json() as Past).times;
+  await becomes(async () => (await samples()).length >= 3, true);
+  const times = await samples();
   // A pixel may stand for some seconds.
   const early = times.slice(0, 5).map((time) => new Date(time * 1_000).toTimeString().slice(0, 8));
   await page.goto(url);
@@ -394,35 +400,33 @@ Deno.test({
     await using browser = await TestBrowser.open(browserPath!);
     const shown = await browser.show();
     const { url } = demo;
-    const step = (name: string, on: WatchedPage, run: () => Promise<void>) =>
+    const step = (name: string, run: () => Promise<void>) =>
       t.step(name, async () => {
         await run();
-        assert.deepEqual(on.complaints, []);
+        assert.deepEqual(shown.complaints, []);
       });
-    await step("the overview moves", shown, () => overviewMoves(shown, url));
-    await step("brokers show who leads what", shown, () => brokersShowWhoLeads(shown));
-    await step("topics can be made and filled", shown, () => topicsCanBeMadeFilledAndChanged(shown));
-    await step("records are found and shown", shown, () => recordsAreFoundAndShown(shown));
-    await step("records are followed", shown, () => recordsAreFollowed(shown, url));
-    await step("configs and partitions change", shown, () => configsChange(shown));
-    await step("groups show their lag and can be moved", shown, () => groupsShowLagAndMove(shown, url));
-    await step("topics are deleted by name", shown, () => topicsAreDeletedByName(shown));
-    await step("flow and quorum are drawn", shown, () => flowAndQuorumAreDrawn(shown));
-    const other = await browser.show();
-    await step("keyboard and colours", other, () => keyboardAndThemes(other, url));
-    await step("a prefix of a proxy is kept", other, () => worksBelowAPrefix(other, url));
-    const phone = await browser.show(windows[0]);
-    await step("lag, keys and values fit a phone", phone, () => rowsFitAPhone(phone, url));
-    await phone.page.close();
+    await step("the overview moves", () => overviewMoves(shown, url));
+    await step("brokers show who leads what", () => brokersShowWhoLeads(shown));
+    await step("topics can be made and filled", () => topicsCanBeMadeFilledAndChanged(shown));
+    await step("records are found and shown", () => recordsAreFoundAndShown(shown));
+    await step("records are followed", () => recordsAreFollowed(shown, url));
+    await step("configs and partitions change", () => configsChange(shown));
+    await step("groups show their lag and can be moved", () => groupsShowLagAndMove(shown, url));
+    await step("topics are deleted by name", () => topicsAreDeletedByName(shown));
+    await step("flow and quorum are drawn", () => flowAndQuorumAreDrawn(shown));
+    await step("keyboard and colours", () => keyboardAndThemes(shown, url));
+    await step("a prefix of a proxy is kept", () => worksBelowAPrefix(shown, url));
+    await shown.resize(windows[0]!);
+    await step("lag, keys and values fit a phone", () => rowsFitAPhone(shown, url));
+    await step("the laboratory is sound", () => laboratoryIsSound(shown));
     for (const window of windows) {
-      const fitted = await browser.show(window);
-      await step(`every screen fits ${window.width} pixels`, fitted, () => everyScreenFits(fitted, url));
-      await fitted.page.close();
+      await shown.resize(window);
+      await step(`every screen fits ${window.width} pixels`, () => everyScreenFits(shown));
     }
-    // By now the demo is old enough to have a past.
-    await step("charts begin before the page", other, () => chartsBeginBefore(other, url));
-    await step("failures are seen", shown, () => failuresAreSeen(shown));
-    await step("isolation and pauses are seen", shown, () => isolationAndPausesAreSeen(shown));
+    await shown.resize();
+    await step("charts begin before the page", () => chartsBeginBefore(shown, url));
+    await step("failures are seen", () => failuresAreSeen(shown));
+    await step("isolation and pauses are seen", () => isolationAndPausesAreSeen(shown));
     await t.step("Ctrl-C ends it and leaves nothing behind", async () => {
       await shown.page.close();
       assert.equal([...Deno.readDirSync(demo.directory)].length, 1);

@@ -59,7 +59,10 @@ type Finder = (bytes: Uint8Array, from: number, to: number) => boolean;
 const isInAny = (contains: Finder, ...parts: (Uint8Array | null | undefined)[]) =>
   parts.some((bytes) => !!bytes && contains(bytes, 0, bytes.length));
 
-/** The filter for some terms, all of which must match. Throws `UsageError` for an invalid expression. */
+/**
+ * Builds a filter that matches a record only if all given search terms match. Throws `UsageError` for an invalid filter
+ * expression.
+ */
 export async function recordFilter(
   { key, value, header, filter, ignoreCase = false }: SearchTerms,
 ): Promise<Filter> {
@@ -91,7 +94,7 @@ export async function recordFilter(
   };
 }
 
-/** Also finds characters that JSON writers often escape, such as `\u00e9`. */
+/** Returns a finder for `term` that also matches characters in their JSON-escaped form, such as `\u00e9`. */
 function textFinder(term: string, ignoreCase: boolean): Finder {
   const contains = finderOf(term, ignoreCase);
   if (!/[^ -~]|[<>&'=+]/.test(term)) return contains;

@@ -48,12 +48,69 @@ function visibleLines(text) {
 \` || one === "\\t" ? one : escaped(one));
 }
 
+
+function parseRoute(fragment) {
+  const [path = "", ...query] = fragment.replace(/^#?\\/?/, "").split("?");
+  const segments = path.split("/").filter((segment) => segment !== "").map(decode);
+  return { path: segments, query: new URLSearchParams(query.join("?")) };
+}
+function decode(segment) {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+function hrefOf(path, query = {}) {
+  const search = new URLSearchParams(query).toString();
+  return \`#/\${path.map((segment) => encodeURIComponent(segment)).join("/")}\${search === "" ? "" : \`?\${search}\`}\`;
+}
+var route = signal(parseRoute(globalThis.location?.hash ?? ""));
+var visits = signal(0);
+function followLocation() {
+  addEventListener("hashchange", () => {
+    route.value = parseRoute(location.hash);
+    visits.value++;
+  });
+}
+function goTo(path) {
+  location.hash = hrefOf(path);
+}
+function noteInAddress(values) {
+  const { path, query: before } = route.peek();
+  const query = new URLSearchParams(before);
+  for (const [name, value] of Object.entries(values)) {
+    if (value === null)
+      query.delete(name);
+    else
+      query.set(name, value);
+  }
+  if (query.toString() === before.toString())
+    return;
+  globalThis.history.replaceState(null, "", hrefOf(path, Object.fromEntries(query)));
+  route.value = { path, query };
+}
+function useAddress(name, usual = "") {
+  return useNoted(name, usual, { read: (text) => text ?? usual, write: (value) => value });
+}
+function useAddressFlag(name) {
+  return useNoted(name, false, { read: (text) => text !== null, write: () => "yes" });
+}
+function useNoted(name, usual, { read, write }) {
+  const value = useSignal(read(route.peek().query.get(name)));
+  useSignalEffect(() => {
+    value.value = read(route.value.query.get(name));
+  });
+  useSignalEffect(() => noteInAddress({ [name]: value.value === usual ? null : write(value.value) }));
+  return value;
+}
+
 function PageHead({ title, lead, crumb, children }) {
   const heading = useRef(null);
   useEffect(() => {
-    document.title = \`\${title} · Sluice\`;
+    document.title = \`\${visible(title)} · Sluice\`;
     const active = document.activeElement;
-    if (active === null || active === document.body || active.closest("nav") !== null)
+    if (visits.peek() === 0 || active?.closest("nav"))
       return;
     heading.current?.focus({ preventScroll: true });
   }, [title]);
@@ -113,10 +170,11 @@ function Chip({ tone = "plain", children }) {
   });
 }
 function Note({ tone = "plain", children }) {
+  const shown = typeof children === "string" ? visibleLines(children) : children;
   return /* @__PURE__ */ jsx("div", {
     class: \`note \${tone}\`,
     role: tone === "bad" ? "alert" : undefined,
-    children
+    children: shown
   });
 }
 function Empty({ title, children }) {
@@ -743,18 +801,18 @@ function gaugesOf({ local, quorum, groups }) {
   return sample;
 }
 
-var connection = signal("connecting");
-var problem = signal(null);
-var session = signal({ demo: false });
-var hasRegistry = signal(false);
-var layout = signal(null);
-var pulse = signal(null);
-var groups = signal(null);
-var storage = signal(null);
+var connection = signal2("connecting");
+var problem = signal2(null);
+var session = signal2({ demo: false });
+var hasRegistry = signal2(false);
+var layout = signal2(null);
+var pulse = signal2(null);
+var groups = signal2(null);
+var storage = signal2(null);
 var GAP_MS = 3500;
-var transactions = signal([]);
+var transactions = signal2([]);
 var history = new History({ gapMs: GAP_MS });
-var beat = signal(0);
+var beat = signal2(0);
 function latestRate(series) {
   return history.latest(series) ?? 0;
 }
@@ -848,62 +906,6 @@ async function loadSession() {
     session.value = await response.json();
     hasRegistry.value = session.value.remote?.hasRegistry ?? true;
   } catch {}
-}
-
-function parseRoute(fragment) {
-  const [path = "", ...query] = fragment.replace(/^#?\\/?/, "").split("?");
-  const segments = path.split("/").filter((segment) => segment !== "").map(decode);
-  return { path: segments, query: new URLSearchParams(query.join("?")) };
-}
-function decode(segment) {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return segment;
-  }
-}
-function hrefOf(path, query = {}) {
-  const search = new URLSearchParams(query).toString();
-  return \`#/\${path.map((segment) => encodeURIComponent(segment)).join("/")}\${search === "" ? "" : \`?\${search}\`}\`;
-}
-var route = signal2(parseRoute(globalThis.location?.hash ?? ""));
-var visits = signal2(0);
-function followLocation() {
-  addEventListener("hashchange", () => {
-    route.value = parseRoute(location.hash);
-    visits.value++;
-  });
-}
-function goTo(path) {
-  location.hash = hrefOf(path);
-}
-function noteInAddress(values) {
-  const { path, query: before } = route.peek();
-  const query = new URLSearchParams(before);
-  for (const [name, value] of Object.entries(values)) {
-    if (value === null)
-      query.delete(name);
-    else
-      query.set(name, value);
-  }
-  if (query.toString() === before.toString())
-    return;
-  globalThis.history.replaceState(null, "", hrefOf(path, Object.fromEntries(query)));
-  route.value = { path, query };
-}
-function useAddress(name, usual = "") {
-  return useNoted(name, usual, { read: (text) => text ?? usual, write: (value) => value });
-}
-function useAddressFlag(name) {
-  return useNoted(name, false, { read: (text) => text !== null, write: () => "yes" });
-}
-function useNoted(name, usual, { read, write }) {
-  const value = useSignal(read(route.peek().query.get(name)));
-  useSignalEffect(() => {
-    value.value = read(route.value.query.get(name));
-  });
-  useSignalEffect(() => noteInAddress({ [name]: value.value === usual ? null : write(value.value) }));
-  return value;
 }
 
 var KEY = "sluice.theme";
@@ -1314,7 +1316,7 @@ function Field({ id, label, hint, class: look = "", children }) {
     children: [
       /* @__PURE__ */ jsx("label", {
         for: id,
-        children: label
+        children: visible(label)
       }),
       children,
       hint && /* @__PURE__ */ jsx("span", {
@@ -1374,7 +1376,7 @@ function Choice({ value, options, ...field }) {
       onChange: (event) => value.value = event.currentTarget.value,
       children: options.map(([one, text]) => /* @__PURE__ */ jsx("option", {
         value: one,
-        children: text
+        children: visible(text)
       }, one))
     })
   });
@@ -2556,7 +2558,7 @@ function ProgramPage({ name }) {
             children: /* @__PURE__ */ jsx(Loaded, {
               of: logs,
               children: ({ lines }) => /* @__PURE__ */ jsx("pre", {
-                children: lines.toReversed().map((one) => \`\${timestamp(one.timestamp)} broker \${one.broker}: \${visibleLines(one.text)}\`).join(\`
+                children: lines.toReversed().map((one) => \`\${timestamp(one.timestamp)} broker \${visible(one.broker)}: \${visibleLines(one.text)}\`).join(\`
 \`) || "No output."
               })
             })
@@ -3660,7 +3662,7 @@ function placeOf(read, topics) {
 }
 function shortened(name, isNarrow) {
   const room = isNarrow ? 14 : 28;
-  return name.length > room ? \`\${name.slice(0, room - 1)}…\` : name;
+  return visible(name.length > room ? \`\${name.slice(0, room - 1)}…\` : name);
 }
 function Picture({ width }) {
   const topics = busiest(topicViews.value);
@@ -3733,7 +3735,7 @@ function Words() {
       return /* @__PURE__ */ jsxs("li", {
         children: [
           /* @__PURE__ */ jsx("a", {
-            href: \`#/topics/\${encodeURIComponent(name)}\`,
+            href: hrefOf(["topics", name]),
             children: name
           }),
           ": ",
@@ -3745,7 +3747,20 @@ function Words() {
           readers.length === 0 ? /* @__PURE__ */ jsx("span", {
             class: "quiet",
             children: "no group reads it"
-          }) : readers.map(({ groupId, members }) => \`\${groupId} takes \${rate(latestRate(\`out:\${name}>\${groupId}\`))} with \${plural(members.length, "member")}\`).join("; ")
+          }) : readers.map(({ groupId, members }, index) => /* @__PURE__ */ jsxs("span", {
+            children: [
+              index > 0 && "; ",
+              /* @__PURE__ */ jsx("a", {
+                href: hrefOf(["groups", groupId]),
+                children: visible(groupId)
+              }),
+              " takes",
+              " ",
+              rate(latestRate(\`out:\${name}>\${groupId}\`)),
+              " with ",
+              plural(members.length, "member")
+            ]
+          }, groupId))
         ]
       }, name);
     })
@@ -3830,7 +3845,7 @@ function Legend({ lines, format, pointed }) {
           /* @__PURE__ */ jsx("i", {
             style: { background: \`var(\${colour})\` }
           }),
-          label,
+          visible(label),
           " ",
           /* @__PURE__ */ jsx("b", {
             children: format(at === null ? history.latest(series) : history.series(series)[at])
@@ -4206,7 +4221,7 @@ var columns = [
     value: ({ groupId }) => groupId,
     cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
       href: hrefOf(["groups", groupId]),
-      children: groupId
+      children: visible(groupId)
     })
   },
   { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
@@ -4357,10 +4372,14 @@ function Members({ group: { members } }) {
           ]
         }, topic))
       },
-      { head: "Member id", class: "wrap", cell: ({ memberId }) => /* @__PURE__ */ jsx("code", {
-        class: "small",
-        children: memberId
-      }) }
+      {
+        head: "Member id",
+        class: "wrap",
+        cell: ({ memberId }) => /* @__PURE__ */ jsx("code", {
+          class: "small",
+          children: visible(memberId)
+        })
+      }
     ]
   });
 }
@@ -4374,7 +4393,7 @@ function GroupBody({ group }) {
           { label: "Lag", value: compact(lag), unit: "records" },
           { label: "Consumes", value: rate(latestRate(\`out:\${groupId}\`)) },
           { label: "Members", value: members.length },
-          { label: "Assignor", value: assignor === "" ? UNKNOWN : assignor, tone: "words" },
+          { label: "Assignor", value: assignor === "" ? UNKNOWN : visible(assignor), tone: "words" },
           { label: "Coordinator", value: \`Broker \${coordinator}\` }
         ]
       }),
@@ -4964,7 +4983,7 @@ function Holds({ holds }) {
 function Name({ transaction: { transactionalId, producerId } }) {
   if (transactionalId !== null)
     return /* @__PURE__ */ jsx(Fragment, {
-      children: transactionalId
+      children: visible(transactionalId)
     });
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
@@ -5082,10 +5101,13 @@ function Lagging() {
     rows: groups,
     keyOf: ({ groupId }) => groupId,
     columns: [
-      { head: "Group", cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
-        href: hrefOf(["groups", groupId]),
-        children: groupId
-      }) },
+      {
+        head: "Group",
+        cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
+          href: hrefOf(["groups", groupId]),
+          children: visible(groupId)
+        })
+      },
       { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
       { head: "State", cell: ({ state }) => state },
       { head: "Members", class: "number", cell: ({ members }) => members.length }
@@ -6015,6 +6037,7 @@ function followTopic({ topic, terms, onRecords, onProblem }, stop) {
 
 var PAGE = 50;
 var BULK_PAGE = 2000;
+var MAX_DRAWN = 500;
 var ALL2 = "all";
 var FOLLOW = "follow";
 var NEWEST = "newest";
@@ -6063,6 +6086,7 @@ class RecordSearch {
   keyAs = signal4("");
   valueAs = signal4("");
   found = signal4([]);
+  firstDrawn = signal4(0);
   progress = signal4(null);
   arrived = signal4(null);
   isBusy = signal4(false);
@@ -6105,6 +6129,7 @@ class RecordSearch {
     const isFollowing = this.from.value === FOLLOW;
     batch2(() => {
       this.found.value = [];
+      this.firstDrawn.value = 0;
       this.progress.value = null;
       this.arrived.value = isFollowing ? 0 : null;
     });
@@ -6130,6 +6155,9 @@ class RecordSearch {
         });
       }
     });
+  }
+  drawFrom(index) {
+    this.firstDrawn.value = Math.max(0, Math.min(index, this.found.value.length - MAX_DRAWN));
   }
   stop() {
     this.#stop.abort();
@@ -6515,6 +6543,41 @@ function Nothing({ search: { isBusy, arrived, progress, problem, topic } }) {
     })
   });
 }
+function Pager({ search }) {
+  const [first, total] = [search.firstDrawn.value, search.found.value.length];
+  if (total <= MAX_DRAWN)
+    return null;
+  return /* @__PURE__ */ jsxs("div", {
+    class: "more actions",
+    children: [
+      /* @__PURE__ */ jsxs("span", {
+        class: "quiet",
+        role: "status",
+        children: [
+          "Matches ",
+          count(first + 1),
+          " to ",
+          count(first + MAX_DRAWN),
+          " are shown."
+        ]
+      }),
+      /* @__PURE__ */ jsx("button", {
+        type: "button",
+        class: "button",
+        disabled: first === 0,
+        onClick: () => search.drawFrom(first - MAX_DRAWN),
+        children: "Previous matches"
+      }),
+      /* @__PURE__ */ jsx("button", {
+        type: "button",
+        class: "button",
+        disabled: first + MAX_DRAWN >= total,
+        onClick: () => search.drawFrom(first + MAX_DRAWN),
+        children: "Next matches"
+      })
+    ]
+  });
+}
 function Records({ topic }) {
   const search = useMemo(() => new RecordSearch(topic.name, route.peek().query), []);
   useEffect(() => {
@@ -6524,7 +6587,7 @@ function Records({ topic }) {
   const columns = useAddress("columns");
   const dialog = useSignal(null);
   const close = () => dialog.value = null;
-  const { found: { value: found }, progress: { value: progress } } = search;
+  const { found: { value: found }, progress: { value: progress }, firstDrawn: { value: first } } = search;
   return /* @__PURE__ */ jsxs("div", {
     class: "stack",
     children: [
@@ -6554,8 +6617,11 @@ function Records({ topic }) {
           children: statusOf(search)
         }),
         children: [
+          /* @__PURE__ */ jsx(Pager, {
+            search
+          }),
           found.length > 0 ? /* @__PURE__ */ jsx(RecordTable, {
-            records: found,
+            records: found.slice(first, first + MAX_DRAWN),
             columns: columns.value
           }) : /* @__PURE__ */ jsx(Nothing, {
             search
@@ -6566,7 +6632,7 @@ function Records({ topic }) {
               !search.isBusy.value && !progress.isDone && /* @__PURE__ */ jsx("button", {
                 type: "button",
                 class: "button",
-                onClick: () => void search.resume(),
+                onClick: () => void search.resume().then(() => search.drawFrom(Infinity)),
                 children: "Continue the search"
               }),
               found.length > 0 && /* @__PURE__ */ jsxs(Fragment, {
@@ -7003,6 +7069,39 @@ function Topic() {
   });
 }
 
+var PAGES = [
+  "",
+  "brokers",
+  "brokers/connections",
+  "brokers/*",
+  "topics",
+  "topics/*",
+  "topics/*/records",
+  "topics/*/clients",
+  "topics/*/configs",
+  "groups",
+  "groups/*",
+  "schemas",
+  "schemas/*",
+  "programs",
+  "programs/*",
+  "access",
+  "access/acls",
+  "access/quotas",
+  "access/check",
+  "flow",
+  "quorum",
+  "manual",
+  "manual/*",
+  "laboratory"
+];
+function pageAt(path) {
+  return PAGES.find((page) => {
+    const parts = page === "" ? [] : page.split("/");
+    return parts.length === path.length && parts.every((part, index) => part === "*" || part === path[index]);
+  });
+}
+
 function Nowhere() {
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
@@ -7023,44 +7122,48 @@ function Nowhere() {
     ]
   });
 }
+var screens = {
+  "": () => /* @__PURE__ */ jsx(Overview, {}),
+  brokers: () => /* @__PURE__ */ jsx(Brokers, {}),
+  "brokers/connections": () => /* @__PURE__ */ jsx(Connections, {}),
+  "brokers/*": (id) => /* @__PURE__ */ jsx(Broker, {
+    id
+  }),
+  topics: () => /* @__PURE__ */ jsx(Topics, {}),
+  "topics/*": () => /* @__PURE__ */ jsx(Topic, {}),
+  "topics/*/records": () => /* @__PURE__ */ jsx(Topic, {}),
+  "topics/*/clients": () => /* @__PURE__ */ jsx(Topic, {}),
+  "topics/*/configs": () => /* @__PURE__ */ jsx(Topic, {}),
+  groups: () => /* @__PURE__ */ jsx(Groups, {}),
+  "groups/*": () => /* @__PURE__ */ jsx(Group, {}),
+  schemas: () => /* @__PURE__ */ jsx(Schemas, {}),
+  "schemas/*": (subject) => /* @__PURE__ */ jsx(Subject, {
+    subject
+  }),
+  programs: () => /* @__PURE__ */ jsx(ProgramList, {}),
+  "programs/*": (name) => /* @__PURE__ */ jsx(ProgramPage, {
+    name
+  }),
+  access: () => /* @__PURE__ */ jsx(Access, {}),
+  "access/acls": (tab) => /* @__PURE__ */ jsx(Access, {
+    tab
+  }),
+  "access/quotas": (tab) => /* @__PURE__ */ jsx(Access, {
+    tab
+  }),
+  "access/check": (tab) => /* @__PURE__ */ jsx(Access, {
+    tab
+  }),
+  flow: () => /* @__PURE__ */ jsx(Flow, {}),
+  quorum: () => /* @__PURE__ */ jsx(Quorum, {}),
+  manual: () => /* @__PURE__ */ jsx(Manual, {}),
+  "manual/*": () => /* @__PURE__ */ jsx(Manual, {}),
+  laboratory: () => session.value.demo ? /* @__PURE__ */ jsx(Laboratory, {}) : /* @__PURE__ */ jsx(Nowhere, {})
+};
 function Screen() {
-  const [place = "", name] = route.value.path;
-  switch (place) {
-    case "":
-      return /* @__PURE__ */ jsx(Overview, {});
-    case "brokers":
-      if (name === "connections")
-        return /* @__PURE__ */ jsx(Connections, {});
-      return name === undefined ? /* @__PURE__ */ jsx(Brokers, {}) : /* @__PURE__ */ jsx(Broker, {
-        id: name
-      });
-    case "schemas":
-      return name === undefined ? /* @__PURE__ */ jsx(Schemas, {}) : /* @__PURE__ */ jsx(Subject, {
-        subject: name
-      });
-    case "access":
-      return /* @__PURE__ */ jsx(Access, {
-        tab: name
-      });
-    case "programs":
-      return name === undefined ? /* @__PURE__ */ jsx(ProgramList, {}) : /* @__PURE__ */ jsx(ProgramPage, {
-        name
-      });
-    case "topics":
-      return name === undefined ? /* @__PURE__ */ jsx(Topics, {}) : /* @__PURE__ */ jsx(Topic, {});
-    case "groups":
-      return name === undefined ? /* @__PURE__ */ jsx(Groups, {}) : /* @__PURE__ */ jsx(Group, {});
-    case "flow":
-      return /* @__PURE__ */ jsx(Flow, {});
-    case "quorum":
-      return /* @__PURE__ */ jsx(Quorum, {});
-    case "manual":
-      return /* @__PURE__ */ jsx(Manual, {});
-    case "laboratory":
-      return /* @__PURE__ */ jsx(Laboratory, {});
-    default:
-      return /* @__PURE__ */ jsx(Nowhere, {});
-  }
+  const { path } = route.value;
+  const page = pageAt(path);
+  return page === undefined ? /* @__PURE__ */ jsx(Nowhere, {}) : screens[page](path[1] ?? "");
 }
 function App() {
   return /* @__PURE__ */ jsx(Frame, {
@@ -7220,7 +7323,7 @@ render(/* @__PURE__ */ jsx(App, {}), document.body);
   --accent-soft: var(--buncss-light, #d7ecef) var(--buncss-dark, #143840);
   --water: var(--buncss-light, #1390a5) var(--buncss-dark, #3fb6c8);
   --water-2: var(--buncss-light, #6b5bd2) var(--buncss-dark, #a79bf5);
-  --gold: var(--buncss-light, #a86500) var(--buncss-dark, #f0b64e);
+  --gold: var(--buncss-light, #935800) var(--buncss-dark, #f0b64e);
   --good: var(--buncss-light, #14704a) var(--buncss-dark, #62d39a);
   --good-soft: var(--buncss-light, #d9f0e4) var(--buncss-dark, #12372a);
   --warn: var(--buncss-light, #8a5200) var(--buncss-dark, #f3bd5c);

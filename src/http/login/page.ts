@@ -1,14 +1,14 @@
 /** The login page, and the page for missing permissions. They work without scripts. */
 
 const STYLE = `
-:root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
+:root { color-scheme: light dark; background: Canvas; font: 16px/1.5 system-ui, sans-serif; }
 body { display: grid; min-height: 100vh; margin: 0; place-items: center; }
 form, main { display: grid; gap: .75rem; width: min(20rem, 90vw); }
 h1 { margin: 0; font-size: 1.25rem; }
 label { display: grid; gap: .25rem; }
 input, button { font: inherit; padding: .5rem; }
 p { margin: 0; }
-[role=alert] { color: #b3261e; }`;
+[role=alert] { color: light-dark(#b3261e, #f2b8b5); }`;
 
 function escaped(text: string): string {
   return text.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
@@ -36,7 +36,7 @@ export function refusalPage(
 <p role="alert">${escaped(detail)}</p>
 <p>ACLs give the rights: see <code>sluice acl add --help</code>.</p>`;
   if ("way" in more) {
-    return page(403, "Not allowed: Sluice", `<main>\n${text}\n<p>${escaped(more.way)}</p>\n</main>`);
+    return page(403, "Not allowed: Sluice", `${text}\n<p>${escaped(more.way)}</p>`);
   }
   const form = `<form method="post" action="${escaped(more.logout)}">
 ${text}
@@ -52,7 +52,9 @@ function page(status: number, title: string, body: string): Response {
 <meta name="viewport" content="width=device-width">
 <title>${title}</title>
 <style>${STYLE}</style>
+<main>
 ${body}
+</main>
 </html>`;
   return new Response(html, {
     status,

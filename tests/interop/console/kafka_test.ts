@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { smallBroker, startRealKafka } from "../../../scripts/golden/real_kafka.ts";
-import { temporaryDirectory } from "../../harness/broker.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { runCommand } from "../../harness/command.ts";
@@ -16,6 +16,7 @@ import { checkOperations } from "../../harness/operations.ts";
 import { Rest } from "../../harness/rest.ts";
 import { checkClusterFile } from "./cluster_file.ts";
 import { checkPages } from "./pages.ts";
+import { admitBob, NODE_CONFIGS } from "./scene.ts";
 
 const tools = await kafkaTools();
 const browserPath = findBrowser();
@@ -47,13 +48,29 @@ Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools
     env: { SLUICE_NEW_PASSWORD: "a" },
   });
   assert.equal(created.code, 0, created.stderr);
-  await using dashboard = await startDashboard(["-b", secure, "--ca", `${directory}/ca.pem`, "--login"]);
+  // Kafka has no schema registry, so a node of Sluice with the same users is one.
+  await using registry = await startBroker({ http: "127.0.0.1:0", configs: NODE_CONFIGS });
+  await admitBob(new Rest(registry.httpUrl, "admin:a"));
+  await using dashboard = await startDashboard([
+    "-b",
+    secure,
+    "--ca",
+    `${directory}/ca.pem`,
+    "--login",
+    "--registry",
+    registry.httpUrl,
+  ]);
   const rest = new Rest(dashboard.url, "admin:a");
   await eventually(async () => assert.equal((await rest.done("GET", "/cluster/status")).quorum.leaderId, 1));
   await checkOperations(t, rest);
   if (browserPath !== null) {
     await using browser = await TestBrowser.open(browserPath);
-    await checkPages(t, browser, dashboard.url);
+    await checkPages(t, browser, {
+      url: dashboard.url,
+      broker: { host: "127.0.0.1", port: kafka.port },
+      isKafka: true,
+      colours: "light",
+    });
   }
   const login = ["-b", secure, "--ca", `${directory}/ca.pem`, "--user", "admin"];
   await t.step(

@@ -1,288 +1,168 @@
 /**
- * The pages of the dashboard in a browser, for any cluster with the super user "admin" and the password "a": with
- * hostile text in names and values, at phone width, under axe-core, and as a user with few rights.
+ * Every page of the dashboard in a browser at phone width, for any cluster with one broker and the super user "admin"
+ * with the password "a".
  */
 
 import assert from "node:assert/strict";
-import axe from "axe-core";
 import type { Page } from "playwright-core";
-import type { TestBrowser, WatchedPage } from "../../harness/browser.ts";
-import { eventually } from "../../harness/eventually.ts";
+import { pageAt, PAGES } from "../../../src/http/dashboard/client/state/pages.ts";
+import { hrefOf, parseRoute } from "../../../src/http/dashboard/client/state/route.ts";
+import type { Address } from "../../../src/platform/network/network.ts";
+import type { TestBrowser, WatchedPage, Window } from "../../harness/browser.ts";
+import { clientOf } from "../../harness/client.ts";
+import { fitsAndEscapes, isSound, passesAxe, worksByKeyboard } from "../../harness/page_checks.ts";
 import { Rest } from "../../harness/rest.ts";
+import { BUSY_GROUP, HOSTILE, prepare } from "./scene.ts";
+import { dialog, go, logIn, shows } from "./steps.ts";
+import { tasks } from "./tasks.ts";
 
-/** Markup, a formula, a control character that reverses text, and what has a meaning in addresses. */
-const HOSTILE = `=<img src=x onerror="console.error('ran')">/?#&%41\u202e`;
-const PHONE = { width: 360, height: 780, colours: "dark" } as const;
-
-const dialog = (page: Page) => page.getByRole("dialog");
-const press = (page: Page, name: string | RegExp) =>
-  page.getByRole("button", { name, exact: true }).first().press("Enter");
-const shows = (page: Page, selector: string, text: string | RegExp) =>
-  page.locator(selector).filter({ hasText: text }).first().waitFor();
-
-async function go(page: Page, hash: string): Promise<void> {
-  await page.evaluate((hash) => location.hash = hash, hash);
+export interface Target {
+  /** The address of the dashboard. */
+  readonly url: string;
+  /** A listener on which clients without a login are super users. */
+  readonly broker: Address;
+  readonly isKafka: boolean;
+  readonly colours: Window["colours"];
 }
 
-/** Fills the open dialog and presses one of its buttons. */
-async function submit(
-  page: Page,
-  action: string,
-  fields: Readonly<Record<string, string>> = {},
-): Promise<void> {
-  for (const [label, text] of Object.entries(fields)) {
-    const field = dialog(page).getByLabel(label, { exact: true });
-    await (await field.evaluate((one) => one.tagName) === "SELECT"
-      ? field.selectOption(text)
-      : field.fill(text));
-  }
-  await dialog(page).getByRole("button", { name: action, exact: true }).press("Enter");
-}
+/** An address, the text that admin sees there, and the text that bob sees. */
+type Visit = readonly [at: string, admin: RegExp, bob: RegExp];
 
-/** The page fits its window, has no element from hostile text, and axe-core finds nothing. */
-async function isSound(page: Page): Promise<void> {
-  await page.evaluate(`if (!globalThis.axe) { ${axe.source} }; 0`);
-  const found = await page.evaluate(async () => {
-    const { violations } = await (globalThis as unknown as { axe: typeof axe }).axe.run({
-      resultTypes: ["violations"],
-    });
-    return {
-      beyond: document.documentElement.scrollWidth - document.documentElement.clientWidth,
-      injected: document.querySelectorAll("main img").length,
-      violations: violations.map(({ id, nodes }) => `${id}: ${nodes[0]!.html.slice(0, 200)}`),
-    };
+const REFUSED = /may not|AUTHORIZATION_FAILED/;
+
+const visits = ({ isKafka }: Target): readonly Visit[] => [
+  ["#/", /Open transactions.*onerror.*Busiest.*by lag.*onerror/, /Busiest.*pages.*by lag.*onerror/],
+  ["#/brokers", /Broker 1.*Serves/, /Broker 1/],
+  [
+    "#/brokers/connections",
+    isKafka ? /broker 1 are missing/ : /onerror.*ANONYMOUS/,
+    isKafka ? /broker 1 are missing/ : REFUSED,
+  ],
+  ["#/brokers/1?find=log.cleaner.backoff", /log.cleaner.backoff.ms.*default/, REFUSED],
+  ["#/topics", /classified.*pages/, /pages/],
+  ["#/topics/pages", /Records\s*120/, /Records\s*120/],
+  ["#/topics/pages/records?filter=value.total<3&columns=note", /3 matches.*onerror/, /3 matches.*onerror/],
+  [
+    "#/topics/classified/records?from=earliest",
+    /committed.*aborted\s*aborted.*open\s*pending.*plain/,
+    /no such topic/,
+  ],
+  ["#/topics/pages/clients", /onerror.*120.*Producer id/, /onerror.*120.*Producer id/],
+  ["#/topics/pages/configs?find=retention.ms", /retention.ms/, REFUSED],
+  ["#/groups", /onerror.*120.*failing.*onerror/, /onerror.*120/],
+  [hrefOf(["groups", HOSTILE]), /onerror.*Lag\s*120/, /onerror.*Lag\s*120/],
+  [hrefOf(["groups", BUSY_GROUP]), /Member id.*onerror/, /Member id.*onerror/],
+  ["#/schemas", /onerror.*Avro.*pages-value/, /pages-value/],
+  ["#/schemas/pages-value", /Version 1.*onerror/, /Version 1.*onerror/],
+  ["#/programs", /failing.*onerror/, /No programs/],
+  ["#/programs/classified-job", /failing.*onerror.*Output.*onerror/, REFUSED],
+  ["#/access", /bob.*onerror/, REFUSED],
+  ["#/access/acls", /onerror.*topic:pages/, REFUSED],
+  ["#/access/quotas", /onerror.*5,000/, REFUSED],
+  ["#/access/check?resource=topic:pages", /allow bob read topic:pages.*onerror/, REFUSED],
+  ["#/flow", /As a table.*pages.*onerror/, /As a table.*pages.*onerror/],
+  ["#/quorum", /Leader\s*Node 1/, /not visible/],
+  ["#/manual", /searching/, /searching/],
+  ["#/manual/searching", /operators/, /operators/],
+  // Only `sluice demo` has a laboratory; dashboard_test.ts checks it there.
+  ["#/laboratory", /does not exist/, /does not exist/],
+];
+
+async function open(page: Page, at: string, text: RegExp): Promise<void> {
+  await go(page, at);
+  await shows(page, "main", new RegExp(text.source, `${text.flags}s`)).catch(async (cause) => {
+    throw new Error(`${at} lacks ${text}:\n${await page.locator("main").textContent()}`, { cause });
   });
-  assert.deepEqual(found, { beyond: 0, injected: 0, violations: [] }, page.url());
 }
 
-async function logIn({ page }: WatchedPage, url: string, name: string, password: string): Promise<void> {
-  await page.goto(url);
-  await page.getByLabel("Name").fill(name);
-  await page.getByLabel("Password").fill(password);
-  await page.keyboard.press("Enter");
-  await shows(page, ".side", "All well");
-}
-
-async function prepare(rest: Rest): Promise<void> {
-  for (const topic of ["pages", "pages-target"]) {
-    await rest.done("POST", `/topics/${topic}`, { partitions: 2 });
+/** Opens each kind of dialog of a page by keyboard, checks it, and expects Escape to return to its button. */
+async function checkDialogs(page: Page, seen: Set<string>): Promise<void> {
+  const buttons = page.locator("main :is(button.changes, .page-head .actions > button):enabled");
+  const place = pageAt(parseRoute(new URL(page.url()).hash).path)!.replace(/\*\/.*/, "*");
+  for (const [index, label] of (await buttons.allTextContents()).entries()) {
+    if (seen.has(`${place} ${label}`)) continue;
+    seen.add(`${place} ${label}`);
+    await buttons.nth(index).press("Enter");
+    await dialog(page).waitFor();
+    await isSound(page, "dialog");
+    await page.keyboard.press("Escape");
+    await dialog(page).waitFor({ state: "detached" });
+    await buttons.nth(index).and(page.locator(":focus")).waitFor();
   }
-  const records = Array.from({ length: 120 }, (_, total) => ({
-    key: `${HOSTILE}${total}`,
-    value: { total, note: HOSTILE, [HOSTILE]: [1] },
-    headers: [{ key: HOSTILE, value: HOSTILE }, { key: "bytes", valueBase64: "/w==" }],
-  }));
-  await rest.done("POST", "/topics/pages/produce", { records });
-  const topics = [{ topic: "pages" }];
-  await eventually(() =>
-    rest.done("POST", `/consumer-groups/${encodeURIComponent(HOSTILE)}/reset`, { to: "earliest", topics })
+}
+
+/** A failed step may wait for a minute, and later steps often fail for the same reason. */
+const MAX_FAILED_STEPS = 3;
+
+/** Runs steps that must cause no error in the browser, except for responses with the `expected` status. */
+function stepsOn(t: Deno.TestContext, { complaints }: WatchedPage) {
+  let failed = 0;
+  return async (name: string, run: () => Promise<void>, expected?: RegExp) => {
+    complaints.length = 0;
+    const hasPassed = await t.step(name, async () => {
+      await run();
+      assert.deepEqual(complaints.filter((one) => !expected?.test(one)), []);
+    });
+    assert(hasPassed || ++failed < MAX_FAILED_STEPS, "too many steps have failed");
+  };
+}
+
+export async function checkPages(t: Deno.TestContext, browser: TestBrowser, target: Target): Promise<void> {
+  const all = visits(target);
+  assert.deepEqual(
+    PAGES.filter((page) => !all.some(([at]) => pageAt(parseRoute(at).path) === page)),
+    [],
+    "pages without a visit",
   );
-}
-
-async function records(page: Page, rest: Rest): Promise<void> {
-  await go(page, "#/topics/pages/records");
-  await shows(page, ".panel", /50 matches; read \d+ of 120/);
-  await page.getByLabel("Filter").fill("value.total >");
-  await page.keyboard.press("Enter");
-  await shows(page, "[role=alert]", "invalid filter");
-  await page.getByLabel("Columns").fill("total");
-  await page.getByLabel("Filter").fill("value.total >= 117");
-  await page.keyboard.press("Enter");
-  await shows(page, ".panel", "3 matches; read all 120 records");
-  await page.reload();
-  await shows(page, ".panel", "3 matches; read all 120 records");
-  assert.deepEqual((await page.locator("td[data-field]").allInnerTexts()).sort(), ["117", "118", "119"]);
-  await page.locator("tr.record").filter({ hasText: "118" }).getByRole("button").press("Enter");
-  await press(page, "Array");
-  await shows(page, "pre.json", "[…]");
-  await isSound(page);
-
-  await press(page, "Export all matches");
-  const download = page.waitForEvent("download");
-  await submit(page, "Export", { Format: "csv" });
-  const lines = Deno.readTextFileSync(await (await download).path()).trimEnd().split("\r\n");
-  assert.deepEqual([lines.length, lines.slice(1).every((line) => line.includes(`,"'=<img`))], [4, true]);
-
-  await press(page, "Send again");
-  await isSound(page);
-  await submit(page, "Send", { "To topic": "pages-target", "Value": "edited" });
-  await shows(page, "dialog", "Sent to pages-target");
-  await page.keyboard.press("Escape");
-  await page.getByLabel("Filter").fill("value.total == 1");
-  await press(page, "Send all matches again");
-  await shows(page, "dialog", "press Search first");
-  await page.keyboard.press("Escape");
-  await page.getByLabel("Filter").fill("value.total >= 117");
-  await press(page, "Send all matches again");
-  await shows(page, "dialog", "filter: value.total >= 117");
-  await submit(page, "Send", { "To topic": "pages-target" });
-  await shows(page, "dialog", "Sent 3 records");
-  await page.keyboard.press("Escape");
-  const read = async (path: string) =>
-    (await rest.done("GET", path)).records.map(({ key, value, headers }: Record<string, string>) => ({
-      key,
-      value,
-      headers,
-    }));
-  const originals = await read("/topics/pages/records?filter=value.total>=117");
-  const edited = { ...originals.find(({ key }: { key: string }) => key.endsWith("118")), value: "edited" };
-  assert.deepEqual(new Set(await read("/topics/pages-target/records")), new Set([edited, ...originals]));
-}
-
-async function topic(page: Page, rest: Rest): Promise<void> {
-  await go(page, "#/topics/pages/clients");
-  await shows(page, '[aria-label="Readers"] tr', /onerror.*120/);
-  await shows(page, '[aria-label="Writers"] tr', "0, 1");
-  await isSound(page);
-  await page.getByRole("link", { name: /onerror/ }).press("Enter");
-  await shows(page, ".figures", "120");
-  await isSound(page);
-  await go(page, "#/topics/pages");
-  await press(page, "Trim");
-  await submit(page, "Delete records", {
-    "Delete": "tail",
-    "Records to keep in each partition": "5",
-    "Type pages to confirm": "pages",
-  });
-  await dialog(page).waitFor({ state: "detached" });
-  assert.equal((await rest.done("GET", "/topics/pages/records")).records.length, 10);
-  await press(page, "Clone");
-  await submit(page, "Create");
-  await shows(page, "h1", "pages-copy");
-  await shows(page, ".figures", /Partitions\s*2/);
-  await isSound(page);
-}
-
-async function broker(page: Page): Promise<void> {
-  await go(page, "#/brokers");
-  await isSound(page);
-  await page.getByRole("link", { name: "Broker 1" }).press("Enter");
-  await page.getByLabel("Find").fill("log.cleaner.backoff.ms");
-  await shows(page, "tbody tr", /default.*\w+ \w+ \w+/);
-  await press(page, "Change log.cleaner.backoff.ms");
-  await submit(page, "Set", { Value: "12345" });
-  await shows(page, "tbody tr", /12345.*this broker/);
-  await isSound(page);
-  await press(page, "Drain");
-  await submit(page, "Preview");
-  await shows(page, "dialog [role=alert]", "no other broker can take");
-  await page.keyboard.press("Escape");
-}
-
-async function access(page: Page): Promise<void> {
-  await go(page, "#/access");
-  for (const name of [HOSTILE, "bob"]) {
-    await press(page, "Create a user");
-    await submit(page, "Save", { Name: name, Password: "b" });
-    await dialog(page).waitFor({ state: "detached" });
-  }
-  await shows(page, "td", "onerror");
-  await isSound(page);
-  await press(page, /^Delete =</);
-  await submit(page, "Delete");
-  await page.locator("tr", { hasText: "onerror" }).waitFor({ state: "detached" });
-
-  await go(page, "#/access/acls");
-  for (const resource of ["topic:pages", `group:${HOSTILE}`, "topic:pages-t*"]) {
-    await press(page, "Add an ACL");
-    await submit(page, "Add", { User: "bob", Resource: resource });
-    await dialog(page).waitFor({ state: "detached" });
-  }
-  await press(page, "Remove allow User:bob read topic:pages-t*");
-  await submit(page, "Remove");
-  await page.getByRole("link", { name: "topic:pages-t*" }).waitFor({ state: "detached" });
-  await isSound(page);
-  await page.getByRole("link", { name: "topic:pages", exact: true }).press("Enter");
-  await shows(page, "tr", /bob\s*describe\s*allow.*allow bob read topic:pages/);
-  await isSound(page);
-
-  await go(page, "#/access/quotas");
-  await press(page, "Set a quota");
-  await submit(page, "Set", { "Client id": HOSTILE, "Limit": "1000000" });
-  await shows(page, "tr", /onerror.*producer_byte_rate\s*1,000,000/);
-  await isSound(page);
-  await press(page, /^Remove =</);
-  await submit(page, "Remove");
-  await page.locator("tr", { hasText: "onerror" }).waitFor({ state: "detached" });
-}
-
-async function others(page: Page): Promise<void> {
-  for (
-    const [hash, text] of [["#/", "Busiest"], ["#/topics", "pages"], ["#/groups", "onerror"], [
-      "#/quorum",
-      "Node 1",
-    ], ["#/manual/searching", "operators"]]
-  ) {
-    await go(page, hash!);
-    await shows(page, "main", text!);
-    await isSound(page);
-  }
-  assert.equal(await page.locator(".prose .scroll").evaluate((one) => one.scrollWidth - one.clientWidth), 0);
-}
-
-/** bob may read the topic "pages" and the hostile group. */
-async function fewRights(shown: WatchedPage, url: string): Promise<void> {
+  const rest = new Rest(target.url, "admin:a");
+  using cluster = clientOf([target.broker], { clientId: HOSTILE });
+  await prepare(rest, cluster);
+  const shown = await browser.show({ width: 360, height: 780, colours: target.colours });
   const { page } = shown;
-  await logIn(shown, url, "bob", "b");
-  await go(page, "#/topics");
-  await shows(page, "tbody", "pages");
-  assert.deepEqual(await page.locator("tbody td:first-child").allInnerTexts(), ["pages"]);
-  await go(page, "#/groups");
-  await shows(page, "tr", /onerror.*10/);
-  await go(page, "#/topics/pages/records");
-  await shows(page, ".panel", "10 matches; read all 10 records");
-  assert.equal(await page.getByRole("link", { name: "Quorum" }).count(), 0);
-  assert.deepEqual(shown.complaints, []);
-  await go(page, "#/access/acls");
-  await page.getByRole("alert").waitFor();
-  await isSound(page);
-}
+  const step = stepsOn(t, shown);
+  await using _ = { [Symbol.asyncDispose]: () => page.close() };
+  const enter = async (name: string, password: string) => {
+    await logIn(page, name, password);
+    await shows(page, ".side", "All well");
+  };
 
-/** Only Sluice has a registry. */
-export async function schemas(page: Page): Promise<void> {
-  const schemaOf = (...fields: object[]) =>
-    JSON.stringify({ type: "record", name: "R", doc: HOSTILE, fields });
-  const id = { name: "id", type: "int" };
-  await go(page, "#/schemas");
-  await press(page, "Register a schema");
-  await submit(page, "Register", { Subject: HOSTILE, Schema: schemaOf(id) });
-  await shows(page, "main", "Compatibility: BACKWARD");
-  await press(page, "New version");
-  await submit(page, "Check compatibility", { Schema: schemaOf(id, { name: "total", type: "int" }) });
-  await shows(page, "dialog", "It is not compatible");
-  await isSound(page);
-  await submit(page, "Register", { Schema: schemaOf(id, { name: "total", type: "int", default: 0 }) });
-  await shows(page, "h2", "Version 2");
-  await page.getByLabel("Compare with").selectOption("1");
-  await shows(page, "ins", '"total"');
-  await press(page, "Change compatibility");
-  await submit(page, "Set", { Level: "FULL" });
-  await shows(page, "main", "Compatibility: FULL");
-  await isSound(page);
-  await go(page, "#/schemas");
-  await shows(page, "tr", /onerror.*Avro\s*2/);
-}
+  await step("the login page", async () => {
+    await page.goto(target.url);
+    await logIn(page, HOSTILE, "wrong");
+    await page.getByRole("alert").waitFor();
+    await isSound(page);
+  }, /status of 401/);
+  await enter("bob", "b");
+  for (const [at, , text] of all) {
+    await step(`bob at ${at.slice(0, 50)}`, async () => {
+      await open(page, at, text);
+      await fitsAndEscapes(page);
+      // A page may repeat the name in its own address.
+      if (!at.includes("classified")) {
+        assert.doesNotMatch((await page.locator("body").textContent())!, /classified/);
+      }
+    }, text === REFUSED ? /status of 403/ : undefined);
+  }
+  await step("a refusal, and the frame", async () => {
+    await open(page, "#/access/acls", REFUSED);
+    await passesAxe(page);
+    assert.equal(await page.getByRole("link", { name: "Quorum" }).count(), 0);
+    await worksByKeyboard(page, ".side");
+  }, /status of 403/);
 
-type Step = (page: Page, rest: Rest) => Promise<void>;
-
-/** Runs the steps for every cluster, and then `more`. */
-export async function checkPages(
-  t: Deno.TestContext,
-  browser: TestBrowser,
-  url: string,
-  more: readonly Step[] = [],
-): Promise<void> {
-  const rest = new Rest(url, "admin:a");
-  await prepare(rest);
-  const shown = await browser.show(PHONE);
-  await logIn(shown, url, "admin", "a");
-  for (const step of [records, topic, broker, access, others, ...more]) {
-    await t.step(step.name, async () => {
-      await step(shown.page, rest);
-      // The steps provoke an invalid filter and an impossible drain.
-      assert.deepEqual(shown.complaints.splice(0).filter((one) => !/status of (400|409)/.test(one)), []);
+  await page.goto("about:blank");
+  await page.context().clearCookies();
+  await page.goto(target.url);
+  await enter("admin", "a");
+  const seenDialogs = new Set<string>();
+  for (const [at, text] of all) {
+    await step(`admin at ${at.slice(0, 50)}`, async () => {
+      await open(page, at, text);
+      await isSound(page);
+      // The dialogs are the same for every cluster; the tasks use them with Kafka too.
+      if (!target.isKafka) await checkDialogs(page, seenDialogs);
     });
   }
-  await shown.page.close();
-  await t.step("a user with few rights", async () => await fewRights(await browser.show(), url));
+  // The tasks provoke an invalid filter and an impossible drain.
+  for (const task of tasks) await step(task.name, () => task(page, rest), /status of (400|409)/);
 }

@@ -19,24 +19,27 @@ import {
 } from "../../harness/share_member.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 import { WireClient } from "../../harness/wire.ts";
-import { checkPages, schemas } from "./pages.ts";
+import { checkPages } from "./pages.ts";
+import { NODE_CONFIGS } from "./scene.ts";
 
 const browserPath = findBrowser();
 const ignore = browserPath === null;
 
+let browser: TestBrowser;
+if (!ignore) {
+  Deno.test.beforeAll(async () => void (browser = await TestBrowser.open(browserPath)));
+  Deno.test.afterEach(() => browser.closePages());
+  Deno.test.afterAll(() => browser[Symbol.asyncDispose]());
+}
+
 Deno.test("the pages work on a node", { ignore }, async (t) => {
-  await using broker = await startBroker({
-    http: "127.0.0.1:0",
-    configs: {
-      "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-      "super.users": "User:admin;User:ANONYMOUS",
-      "cluster.first.users": "admin:a",
-      "http.login": true,
-      "offsets.topic.num.partitions": 1,
-    },
+  await using broker = await startBroker({ http: "127.0.0.1:0", configs: NODE_CONFIGS });
+  await checkPages(t, browser, {
+    url: broker.httpUrl,
+    broker: broker.address,
+    isKafka: false,
+    colours: "dark",
   });
-  await using browser = await TestBrowser.open(browserPath!);
-  await checkPages(t, browser, broker.httpUrl, [schemas]);
 });
 
 Deno.test("one click finds one record in a million", { ignore }, async () => {
@@ -49,7 +52,6 @@ Deno.test("one click finds one record in a million", { ignore }, async () => {
     (await runSluice(["produce", "million", "-b", bootstrapOf(broker.address)], { input })).code,
     0,
   );
-  await using browser = await TestBrowser.open(browserPath!);
   const { page, complaints } = await browser.show();
   await page.goto(`${broker.httpUrl}/#/topics/million/records`);
   await page.getByLabel("Value contains").fill("Needle");
@@ -58,6 +60,22 @@ Deno.test("one click finds one record in a million", { ignore }, async () => {
   assert.deepEqual([await page.locator("td.value").allInnerTexts(), complaints], [[
     '{"n":7,"state":"needle"}',
   ], []]);
+
+  // Each step now finds 300 matches, which saves many clicks.
+  await page.route(
+    "**/records?*",
+    (route) => route.continue({ url: route.request().url().replace(/limit=\d+/, "limit=300") }),
+  );
+  await page.getByLabel("Value contains").fill("paid");
+  for (const name of ["Search", "Continue the search"]) {
+    await page.getByRole("button", { name, exact: true }).click();
+  }
+  await page.getByText("Matches 101 to 600 are shown").waitFor();
+  const values = () => page.locator("td.value").allTextContents();
+  const later = await values();
+  await page.getByText("Previous matches").click();
+  await page.getByText("Matches 1 to 500 are shown").waitFor();
+  assert.deepEqual([later.length, (await values()).slice(100)], [500, later.slice(0, 400)]);
 });
 
 Deno.test(
@@ -85,7 +103,6 @@ Deno.test(
       (await rest.done("GET", "/topics/moved")).partitions.filter((one: { replicas: number[] }) =>
         one.replicas.includes(2)
       ).length;
-    await using browser = await TestBrowser.open(browserPath!);
     const { page, complaints } = await browser.show();
     const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
     for (
@@ -102,6 +119,7 @@ Deno.test(
       await page.getByText("2 partitions to change").waitFor();
       assert.equal(await replicasOn2(), before);
       await click("Start");
+      assert.match(await page.locator("dialog .note").innerText(), /The moves have begun/);
       await becomes(replicasOn2, after);
       await becomes(async () => (await rest.done("GET", "/cluster/status")).totals.reassigning, 0);
       await click("Close");
@@ -142,7 +160,6 @@ Deno.test(
     await member.take();
     await member.acknowledge([[0, 2, REJECT]]);
     await becomes(async () => (await progressOf(client, queue))[1], 0);
-    await using browser = await TestBrowser.open(browserPath!);
     const { page, complaints } = await browser.show();
     await page.goto(`${broker.httpUrl}/#/groups/${queue.groupId}`);
     for (const name of ["Redrive dead letters", "Count", "Send back"]) {

@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /** The dashboard's entry point, which selects the screen to show. */
 
-import { render } from "preact";
+import { render, type VNode } from "preact";
 import { Frame } from "./frame.tsx";
 import { Access } from "./manage/access.tsx";
 import { Broker } from "./manage/broker.tsx";
@@ -19,7 +19,8 @@ import { Overview } from "./screens/overview.tsx";
 import { Quorum } from "./screens/quorum.tsx";
 import { Topic } from "./screens/topics/topic.tsx";
 import { Topics } from "./screens/topics/topics.tsx";
-import { loadSession, startLive } from "./state/live.ts";
+import { loadSession, session, startLive } from "./state/live.ts";
+import { pageAt, type PageName } from "./state/pages.ts";
 import { followLocation, route } from "./state/route.ts";
 import { startTheme } from "./state/theme.ts";
 
@@ -38,35 +39,38 @@ function Nowhere() {
   );
 }
 
+/** `name` is the second segment of the address. */
+const screens: Readonly<Record<PageName, (name: string) => VNode>> = {
+  "": () => <Overview />,
+  "brokers": () => <Brokers />,
+  "brokers/connections": () => <Connections />,
+  "brokers/*": (id) => <Broker id={id} />,
+  "topics": () => <Topics />,
+  "topics/*": () => <Topic />,
+  "topics/*/records": () => <Topic />,
+  "topics/*/clients": () => <Topic />,
+  "topics/*/configs": () => <Topic />,
+  "groups": () => <Groups />,
+  "groups/*": () => <Group />,
+  "schemas": () => <Schemas />,
+  "schemas/*": (subject) => <Subject subject={subject} />,
+  "programs": () => <ProgramList />,
+  "programs/*": (name) => <ProgramPage name={name} />,
+  "access": () => <Access />,
+  "access/acls": (tab) => <Access tab={tab} />,
+  "access/quotas": (tab) => <Access tab={tab} />,
+  "access/check": (tab) => <Access tab={tab} />,
+  "flow": () => <Flow />,
+  "quorum": () => <Quorum />,
+  "manual": () => <Manual />,
+  "manual/*": () => <Manual />,
+  "laboratory": () => session.value.demo ? <Laboratory /> : <Nowhere />,
+};
+
 function Screen() {
-  const [place = "", name] = route.value.path;
-  switch (place) {
-    case "":
-      return <Overview />;
-    case "brokers":
-      if (name === "connections") return <Connections />;
-      return name === undefined ? <Brokers /> : <Broker id={name} />;
-    case "schemas":
-      return name === undefined ? <Schemas /> : <Subject subject={name} />;
-    case "access":
-      return <Access tab={name} />;
-    case "programs":
-      return name === undefined ? <ProgramList /> : <ProgramPage name={name} />;
-    case "topics":
-      return name === undefined ? <Topics /> : <Topic />;
-    case "groups":
-      return name === undefined ? <Groups /> : <Group />;
-    case "flow":
-      return <Flow />;
-    case "quorum":
-      return <Quorum />;
-    case "manual":
-      return <Manual />;
-    case "laboratory":
-      return <Laboratory />;
-    default:
-      return <Nowhere />;
-  }
+  const { path } = route.value;
+  const page = pageAt(path);
+  return page === undefined ? <Nowhere /> : screens[page](path[1] ?? "");
 }
 
 function App() {

@@ -3,7 +3,7 @@
 
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listPrograms, programLogs } from "../../../../admin/programs.ts";
-import { visibleLines } from "../../../../core/text/visible.ts";
+import { visible, visibleLines } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { timestamp, UNKNOWN } from "../format.ts";
 import { Chip, Empty, Loaded, PageHead, Panel, type Tone } from "../parts/basics.tsx";
@@ -134,7 +134,7 @@ export function ProgramPage({ name }: { name: string }) {
           <Loaded of={logs}>
             {({ lines }) => (
               <pre>
-                {lines.toReversed().map((one) => `${timestamp(one.timestamp)} broker ${one.broker}: ${visibleLines(one.text)}`).join("\n") || "No output."}
+                {lines.toReversed().map((one) => `${timestamp(one.timestamp)} broker ${visible(one.broker)}: ${visibleLines(one.text)}`).join("\n") || "No output."}
               </pre>
             )}
           </Loaded>

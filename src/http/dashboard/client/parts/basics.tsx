@@ -3,8 +3,9 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { visible } from "../../../../core/text/visible.ts";
+import { visible, visibleLines } from "../../../../core/text/visible.ts";
 import type { Answer } from "../state/answer.ts";
+import { visits } from "../state/route.ts";
 
 export type Tone = "words" | "plain" | "good" | "warn" | "bad" | "accent" | "quiet";
 
@@ -19,9 +20,10 @@ export function PageHead(
 ) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
-    document.title = `${title} · Sluice`;
+    document.title = `${visible(title)} · Sluice`;
     const active = document.activeElement;
-    if (active === null || active === document.body || active.closest("nav") !== null) return;
+    // The first page leaves the focus at the start, where the skip link is.
+    if (visits.peek() === 0 || active?.closest("nav")) return;
     heading.current?.focus({ preventScroll: true });
   }, [title]);
   return (
@@ -64,7 +66,9 @@ export function Chip({ tone = "plain", children }: { tone?: Tone; children: Comp
 
 /** A message beside the element that it is about. */
 export function Note({ tone = "plain", children }: { tone?: Tone; children: ComponentChildren }) {
-  return <div class={`note ${tone}`} role={tone === "bad" ? "alert" : undefined}>{children}</div>;
+  // Error messages quote names from the cluster.
+  const shown = typeof children === "string" ? visibleLines(children) : children;
+  return <div class={`note ${tone}`} role={tone === "bad" ? "alert" : undefined}>{shown}</div>;
 }
 
 /** An empty state, with advice on what to do. */

@@ -4,6 +4,7 @@
 import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
+import { visible } from "../../../../core/text/visible.ts";
 import { clock, duration } from "../format.ts";
 import { beat, history } from "../state/live.ts";
 import type { Sample } from "../../history/history.ts";
@@ -76,7 +77,7 @@ function Legend(
       {lines.map(({ series, label, colour }) => (
         <span key={series}>
           <i style={{ background: `var(${colour})` }} />
-          {label} <b>{format(at === null ? history.latest(series) : history.series(series)[at])}</b>
+          {visible(label)} <b>{format(at === null ? history.latest(series) : history.series(series)[at])}</b>
         </span>
       ))}
       {seconds !== undefined && <span>at {clockOf(seconds)}</span>}

@@ -4,6 +4,7 @@
 import type { Signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
+import { visible } from "../../../../core/text/visible.ts";
 
 interface FieldProps {
   readonly label: string;
@@ -21,7 +22,7 @@ function Field(
 ) {
   return (
     <div class={`field ${look}`}>
-      <label for={id}>{label}</label>
+      <label for={id}>{visible(label)}</label>
       {children}
       {hint && <span class="hint" id={`${id}-hint`}>{hint}</span>}
     </div>
@@ -88,7 +89,7 @@ export function Choice(
         value={value.value}
         onChange={(event) => value.value = event.currentTarget.value}
       >
-        {options.map(([one, text]) => <option key={one} value={one}>{text}</option>)}
+        {options.map(([one, text]) => <option key={one} value={one}>{visible(text)}</option>)}
       </select>
     </Field>
   );

@@ -15,6 +15,9 @@ import { followTopic } from "./tail.ts";
 const PAGE = 50;
 const BULK_PAGE = 2_000;
 
+/** The most matches in the table at a time; with more rows, scrolling stutters. */
+export const MAX_DRAWN = 500;
+
 /** All partitions. */
 export const ALL = "all";
 /** Starts with new records. */
@@ -93,6 +96,8 @@ export class RecordSearch {
   readonly valueAs = signal("");
 
   readonly found = signal<readonly StoredRecord[]>([]);
+  /** The index of the first match in the table. */
+  readonly firstDrawn = signal(0);
   /** Null before the first step, and while following. */
   readonly progress = signal<Progress | null>(null);
   /** The number of matches that have arrived; null unless following. */
@@ -147,6 +152,7 @@ export class RecordSearch {
     const isFollowing = this.from.value === FOLLOW;
     batch(() => {
       this.found.value = [];
+      this.firstDrawn.value = 0;
       this.progress.value = null;
       this.arrived.value = isFollowing ? 0 : null;
     });
@@ -174,6 +180,11 @@ export class RecordSearch {
         });
       }
     });
+  }
+
+  /** Draws the matches from an index on, or the last ones if the index is near the end. */
+  drawFrom(index: number): void {
+    this.firstDrawn.value = Math.max(0, Math.min(index, this.found.value.length - MAX_DRAWN));
   }
 
   /** Stops the search; the records found stay. */

@@ -12,7 +12,7 @@ import { Choice, TextField } from "../parts/fields.tsx";
 import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
 import { ExportDialog, SendAllDialog } from "./bulk.tsx";
-import { ALL, FOLLOW, RecordSearch } from "./record_search.ts";
+import { ALL, FOLLOW, MAX_DRAWN, RecordSearch } from "./record_search.ts";
 import { RecordTable } from "./record_table.tsx";
 import { columnsIn } from "./stored_record.ts";
 
@@ -109,6 +109,35 @@ function Nothing({ search: { isBusy, arrived, progress, problem, topic } }: { se
   );
 }
 
+/** Moves the table through a long list of matches. */
+function Pager({ search }: { search: RecordSearch }) {
+  const [first, total] = [search.firstDrawn.value, search.found.value.length];
+  if (total <= MAX_DRAWN) return null;
+  return (
+    <div class="more actions">
+      <span class="quiet" role="status">
+        Matches {count(first + 1)} to {count(first + MAX_DRAWN)} are shown.
+      </span>
+      <button
+        type="button"
+        class="button"
+        disabled={first === 0}
+        onClick={() => search.drawFrom(first - MAX_DRAWN)}
+      >
+        Previous matches
+      </button>
+      <button
+        type="button"
+        class="button"
+        disabled={first + MAX_DRAWN >= total}
+        onClick={() => search.drawFrom(first + MAX_DRAWN)}
+      >
+        Next matches
+      </button>
+    </div>
+  );
+}
+
 export function Records({ topic }: { topic: TopicView }) {
   const search = useMemo(() => new RecordSearch(topic.name, route.peek().query), []);
   useEffect(() => {
@@ -118,7 +147,7 @@ export function Records({ topic }: { topic: TopicView }) {
   const columns = useAddress("columns");
   const dialog = useSignal<"export" | "send" | null>(null);
   const close = () => dialog.value = null;
-  const { found: { value: found }, progress: { value: progress } } = search;
+  const { found: { value: found }, progress: { value: progress }, firstDrawn: { value: first } } = search;
   return (
     <div class="stack">
       <SearchForm search={search} topic={topic} columns={columns} />
@@ -132,8 +161,9 @@ export function Records({ topic }: { topic: TopicView }) {
         flush
         aside={<span role={search.arrived.value === null ? "status" : undefined}>{statusOf(search)}</span>}
       >
+        <Pager search={search} />
         {found.length > 0
-          ? <RecordTable records={found} columns={columns.value} />
+          ? <RecordTable records={found.slice(first, first + MAX_DRAWN)} columns={columns.value} />
           : <Nothing search={search} />}
         {progress !== null && (
           <div class="more actions">
@@ -141,7 +171,7 @@ export function Records({ topic }: { topic: TopicView }) {
               <button
                 type="button"
                 class="button"
-                onClick={() => void search.resume()}
+                onClick={() => void search.resume().then(() => search.drawFrom(Infinity))}
               >
                 Continue the search
               </button>

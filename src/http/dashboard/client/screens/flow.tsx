@@ -3,11 +3,12 @@
 
 import { useEffect, useRef } from "preact/hooks";
 import { useSignal } from "@preact/signals";
+import { visible } from "../../../../core/text/visible.ts";
 import { type FlowBand, type FlowBox, flowLayout, type FlowTopicBox } from "../flow/flow_layout.ts";
 import { compact, plural, rate } from "../format.ts";
 import { PageHead, Panel } from "../parts/basics.tsx";
 import { beat, latestRate, layout } from "../state/live.ts";
-import { goTo } from "../state/route.ts";
+import { goTo, hrefOf } from "../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
 
@@ -74,7 +75,7 @@ function placeOf(read: readonly string[], topics: readonly TopicView[]): number 
 /** A name, shortened to the available space; the table below has the full one. */
 function shortened(name: string, isNarrow: boolean): string {
   const room = isNarrow ? 14 : 28;
-  return name.length > room ? `${name.slice(0, room - 1)}…` : name;
+  return visible(name.length > room ? `${name.slice(0, room - 1)}…` : name);
 }
 
 function Picture({ width }: { width: number }) {
@@ -144,15 +145,16 @@ function Words() {
         const readers = groupViews.value.filter((group) => group.topics.includes(name));
         return (
           <li key={name}>
-            <a href={`#/topics/${encodeURIComponent(name)}`}>{name}</a>: {rate(latestRate(`in:${name}`))} into
-            {" "}
+            <a href={hrefOf(["topics", name])}>{name}</a>: {rate(latestRate(`in:${name}`))} into{" "}
             {plural(partitions.length, "partition")}; {readers.length === 0
               ? <span class="quiet">no group reads it</span>
-              : readers.map(({ groupId, members }) =>
-                `${groupId} takes ${rate(latestRate(`out:${name}>${groupId}`))} with ${
-                  plural(members.length, "member")
-                }`
-              ).join("; ")}
+              : readers.map(({ groupId, members }, index) => (
+                <span key={groupId}>
+                  {index > 0 && "; "}
+                  <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a> takes{" "}
+                  {rate(latestRate(`out:${name}>${groupId}`))} with {plural(members.length, "member")}
+                </span>
+              ))}
           </li>
         );
       })}

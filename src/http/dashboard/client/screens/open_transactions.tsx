@@ -5,6 +5,7 @@
 
 import type { BlockedPartition } from "../../../../admin/open_transactions.ts";
 import type { TransactionPicture } from "../../picture.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import { count, duration, plural } from "../format.ts";
 import { Chip, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
@@ -30,7 +31,7 @@ function Holds({ holds }: { holds: readonly BlockedPartition[] }) {
 }
 
 function Name({ transaction: { transactionalId, producerId } }: { transaction: TransactionPicture }) {
-  if (transactionalId !== null) return <>{transactionalId}</>;
+  if (transactionalId !== null) return <>{visible(transactionalId)}</>;
   return (
     <>
       producer {producerId} <Chip tone="bad">without a coordinator</Chip>

@@ -1,6 +1,7 @@
 /** @jsxImportSource preact */
 /** The state of the cluster at a glance. */
 
+import { visible } from "../../../../core/text/visible.ts";
 import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
 import { Chip, Empty, Figures, PageHead, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";
@@ -77,7 +78,10 @@ function Lagging() {
       rows={groups}
       keyOf={({ groupId }) => groupId}
       columns={[
-        { head: "Group", cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{groupId}</a> },
+        {
+          head: "Group",
+          cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a>,
+        },
         { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
         { head: "State", cell: ({ state }) => state },
         { head: "Members", class: "number", cell: ({ members }) => members.length },

@@ -2,6 +2,7 @@
 /** One consumer group: its lag over time, and its members. */
 
 import { useSignal } from "@preact/signals";
+import { visible } from "../../../../../core/text/visible.ts";
 import { compact, count, duration, plural, rate, UNKNOWN } from "../../format.ts";
 import { Chip, Empty, Figures, PageHead, Panel } from "../../parts/basics.tsx";
 import { Chart, SpanChoice } from "../../parts/chart.tsx";
@@ -91,7 +92,11 @@ function Members({ group: { members } }: { group: GroupView }) {
                 <div key={topic}>{topic}: {partitions.join(", ")}</div>
               )),
         },
-        { head: "Member id", class: "wrap", cell: ({ memberId }) => <code class="small">{memberId}</code> },
+        {
+          head: "Member id",
+          class: "wrap",
+          cell: ({ memberId }) => <code class="small">{visible(memberId)}</code>,
+        },
       ]}
     />
   );
@@ -106,7 +111,7 @@ function GroupBody({ group }: { group: GroupView }) {
           { label: "Lag", value: compact(lag), unit: "records" },
           { label: "Consumes", value: rate(latestRate(`out:${groupId}`)) },
           { label: "Members", value: members.length },
-          { label: "Assignor", value: assignor === "" ? UNKNOWN : assignor, tone: "words" },
+          { label: "Assignor", value: assignor === "" ? UNKNOWN : visible(assignor), tone: "words" },
           { label: "Coordinator", value: `Broker ${coordinator}` },
         ]}
       />

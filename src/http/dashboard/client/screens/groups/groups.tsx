@@ -1,6 +1,7 @@
 /** @jsxImportSource preact */
 /** All consumer groups. */
 
+import { visible } from "../../../../../core/text/visible.ts";
 import { MAX_GROUPS } from "../../../picture.ts";
 import { count, plural, rate } from "../../format.ts";
 import { Chip, Empty, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
@@ -22,7 +23,7 @@ const columns: readonly SortableColumn<GroupView>[] = [
     id: "name",
     head: "Group",
     value: ({ groupId }) => groupId,
-    cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{groupId}</a>,
+    cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a>,
   },
   { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
   { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },

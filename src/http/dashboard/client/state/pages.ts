@@ -1,0 +1,39 @@
+/** The addresses of all pages. The browser tests must visit each of them. */
+
+/** `*` stands for a name. The first match counts. */
+export const PAGES = [
+  "",
+  "brokers",
+  "brokers/connections",
+  "brokers/*",
+  "topics",
+  "topics/*",
+  "topics/*/records",
+  "topics/*/clients",
+  "topics/*/configs",
+  "groups",
+  "groups/*",
+  "schemas",
+  "schemas/*",
+  "programs",
+  "programs/*",
+  "access",
+  "access/acls",
+  "access/quotas",
+  "access/check",
+  "flow",
+  "quorum",
+  "manual",
+  "manual/*",
+  "laboratory",
+] as const;
+
+export type PageName = (typeof PAGES)[number];
+
+/** The page at the segments of an address; undefined when there is none. */
+export function pageAt(path: readonly string[]): PageName | undefined {
+  return PAGES.find((page) => {
+    const parts = page === "" ? [] : page.split("/");
+    return parts.length === path.length && parts.every((part, index) => part === "*" || part === path[index]);
+  });
+}
