@@ -89,7 +89,7 @@ export const setCommand = defineCommand({
       "A cluster with a user and password",
     ],
     [
-      "sluice context set a -b a:9092 --user bob --set sasl.password.command='pass a'",
+      "sluice context set a -b a:9092 --user bob --set 'sasl.password.command=pass a'",
       "The password stays in a keyring or a password manager",
     ],
   ],
