@@ -1,9 +1,9 @@
 /**
- * The processor time of a replicated batch, in pairs of two executables:
+ * The processor time of a replicated batch, in pairs of executables:
  *
- *     deno run -A scripts/bench/replicas.ts OLD NEW [--pairs N] [--only WORD]
+ *     deno run -A scripts/bench/replicas.ts OLD NEW... [--pairs N] [--warm-up N] [--only WORD]
  *
- * With one executable, compares three replicas with one node. Needs kcat.
+ * Each executable is compared with the one before it. With only one, compares three replicas with one node. Needs kcat.
  */
 
 import { median } from "./peers/figures.ts";
@@ -22,9 +22,9 @@ import { spread } from "./statistics.ts";
 /** Unmeasured rounds, after which the JIT has compiled most of the code. */
 const WARM_UP_ROUNDS = 3;
 
-const [first, second] = Deno.args.filter((word) => word.includes("/"));
-if (first === undefined) {
-  console.error("replicas: missing executable; expected the path of one, or of an old and a new one");
+const executables = Deno.args.filter((word) => word.includes("/"));
+if (executables.length === 0) {
+  console.error("replicas: missing executable; expected at least one path");
   Deno.exit(2);
 }
 
@@ -38,26 +38,34 @@ function measure(nodes: Nodes, load: ReplicatedLoad): Promise<number> {
   });
 }
 
-async function compare(left: Nodes, right: Nodes): Promise<void> {
-  for (const load of replicatedLoads.filter(({ name }) => name.includes(option("only") ?? ""))) {
-    const pairs: (readonly [number, number])[] = [];
-    for (let round = -numberOption("warm-up", WARM_UP_ROUNDS); round < numberOption("pairs", 5); round++) {
-      const isSwapped = round % 2 !== 0;
-      const one = await measure(isSwapped ? right : left, load);
-      const other = await measure(isSwapped ? left : right, load);
-      if (round >= 0) pairs.push(isSwapped ? [other, one] : [one, other]);
+async function compare(sides: readonly Nodes[], load: ReplicatedLoad): Promise<void> {
+  const costs = sides.map((): number[] => []);
+  for (let round = -numberOption("warm-up", WARM_UP_ROUNDS); round < numberOption("pairs", 5); round++) {
+    const order = [...sides.entries()];
+    for (const [index, nodes] of round % 2 === 0 ? order : order.reverse()) {
+      const cost = await measure(nodes, load);
+      if (round >= 0) costs[index]!.push(cost);
     }
-    const [a, b] = [0, 1].map((side) => median(pairs.map((pair) => pair[side]!)).toFixed(0));
-    console.log(
-      `${load.name.padEnd(32)} ${a} and ${b} µs a batch, ratio ${spread(pairs.map(([a, b]) => b / a))}`,
-    );
+  }
+  console.log(load.name);
+  for (const [index, own] of costs.entries()) {
+    const before = costs[index - 1];
+    const ratio = before === undefined
+      ? ""
+      : `, ratio ${spread(own.map((cost, round) => cost / before[round]!))}`;
+    const name = executables.length === 1 ? ["one node", "three replicas"][index] : executables[index];
+    console.log(`  ${name}: ${median(own).toFixed(0)} µs a batch${ratio}`);
   }
 }
 
-const peerOf = (executable: string) => sluicePeer({ form: "executable", executable });
 {
-  await using left = await startNodes(await peerOf(first), second === undefined ? 1 : 3);
-  await using right = await startNodes(await peerOf(second ?? first), 3);
-  await compare(left, right);
+  await using running = new AsyncDisposableStack();
+  const start = async (executable: string, count: 1 | 3) =>
+    running.use(await startNodes(await sluicePeer({ form: "executable", executable }), count));
+  const sides = executables.length === 1 ? [await start(executables[0]!, 1)] : [];
+  for (const executable of executables) sides.push(await start(executable, 3));
+  for (const load of replicatedLoads) {
+    if (load.name.includes(option("only") ?? "")) await compare(sides, load);
+  }
 }
 Deno.exit(0);

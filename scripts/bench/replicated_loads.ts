@@ -1,6 +1,7 @@
 /** Loads for a cluster with three replicas and acks=all. Each also runs on one node, for comparison. */
 
-import { runClient, sleep } from "./peers/process.ts";
+import { otherProduce } from "./peers/other_clients.ts";
+import { sleep } from "./peers/process.ts";
 import { endWithUs, type Peer, type PeerProcess } from "./peers/peer.ts";
 import { untilBrokers } from "./peers/probe.ts";
 import { withTopic } from "./peers/topics.ts";
@@ -47,14 +48,9 @@ export interface ReplicatedLoad {
 
 function kcat(idempotent: boolean): ReplicatedLoad["send"] {
   return async ({ bootstrap, name }, batches) => {
-    const configs = [
-      "acks=all",
-      `enable.idempotence=${idempotent}`,
-      `batch.num.messages=${RECORDS_PER_BATCH}`,
-    ];
-    const script = `yes ${"x".repeat(1000)} | head -n ${batches * RECORDS_PER_BATCH} | ` +
-      `kcat -P -b ${bootstrap} -t ${name} -X ${configs.join(" -X ")}`;
-    await runClient("/bin/sh", ["-c", script], { timeoutMs: TIMEOUT_MS });
+    const configs = { "enable.idempotence": `${idempotent}`, "batch.num.messages": RECORDS_PER_BATCH };
+    const records = batches * RECORDS_PER_BATCH;
+    await otherProduce("kcat", { bootstrap, topic: name, records, recordBytes: 1000, acks: "all", configs });
     return batches;
   };
 }

@@ -208,7 +208,7 @@ export async function natsLoad(
   clients: Clients,
   what: "create" | "delete" | "produce" | "consume" | "latency",
   args: readonly (string | number)[],
-): Promise<LatencyReport> {
+): Promise<LatencyReport & { readonly leaderPort: number }> {
   const printed = await java(clients, "NatsLoad", [what, ...args.map(String)]);
   return JSON.parse(printed || "{}");
 }

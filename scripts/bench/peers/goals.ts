@@ -41,6 +41,8 @@ const THROUGHPUT: readonly FigureName[] = ["produceMBps", "consumeMBps", "reques
 const PROCESSOR_TIME: readonly FigureName[] = ["produceCpuPerGB", "consumeCpuPerGB", "requestCpuMicros"];
 const LATENCY: readonly FigureName[] = ["endToEndMeanMs", "p50Ms", "p99Ms", "p999Ms", "ackP99Ms"];
 
+const REPLICATED = ["three-brokers-few", "three-brokers-many", "three-brokers", "three-brokers-200"];
+
 const goals: readonly Goal[] = [
   {
     what: "broker CPU per GB produced, acks=1, 1 KB records in batches of 16 KiB and more",
@@ -65,6 +67,15 @@ const goals: readonly Goal[] = [
     workloads: ["latency-10k", "latency-10k-10-groups", "latency-70"],
     atMost: 0.5,
   },
+  {
+    what: "produce to three replicas",
+    ...{ figures: ["produceMBps"], workloads: REPLICATED, atLeast: 3 },
+  },
+  {
+    what: "broker CPU per GB produced to three replicas",
+    ...{ figures: ["produceCpuPerGB"], workloads: REPLICATED, atMost: 0.15 },
+  },
+  { what: "produce with flush.messages=1", figures: ["produceMBps"], workloads: ["flush"], atLeast: 4 },
   { what: "cold start to first produce", figures: ["startMs"], atMost: 0.05 },
   { what: "kill -9 to first produce", figures: ["recoveryMs"], atMost: 0.1 },
   {

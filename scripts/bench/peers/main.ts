@@ -1,5 +1,5 @@
 /**
- * `deno task bench [--short] [--only NAME,...] [--pairs N] [--minutes N] [--form executable|deno|bun] [--list]
+ * `deno task bench [--headline] [--short] [--only NAME,...] [--pairs N] [--minutes N] [--form executable|deno|bun] [--list]
  * [--out DIR]`: Sluice beside Apache Kafka on this machine, with the same clients, in turn. Writes RESULTS.md,
  * results.json and plots after each workload. README.md in the directory above says what is measured and how.
  */
@@ -22,14 +22,15 @@ import { type SluiceForm, sluicePeer } from "./sluice_peer.ts";
 import { tansuPeer } from "./tansu_peer.ts";
 import { runSweep } from "./sweep.ts";
 import { type Bench, ONE_BROKER, TENTH, type Workload } from "./workload.ts";
-import { allWorkloads, SWEEP } from "./workloads/all.ts";
+import { allWorkloads, HEADLINE, SWEEP } from "./workloads/all.ts";
 import { option } from "../options.ts";
 
 const flag = (name: string): boolean => Deno.args.includes(`--${name}`);
 
 const isShort = flag("short");
-const only = option("only")?.split(",");
-const pairs = Number(option("pairs") ?? (isShort ? 2 : 5));
+const isHeadline = flag("headline");
+const only = isHeadline ? HEADLINE : option("only")?.split(",");
+const pairs = Number(option("pairs") ?? (isShort ? 2 : isHeadline ? 3 : 5));
 const scale = Number(option("scale") ?? (isShort ? 0.4 : 1));
 const minutes = Number(option("minutes") ?? (isShort ? 15 : 90));
 /** What a workload may take of what is left, in even shares: most need less than theirs. */

@@ -1,10 +1,16 @@
-/** NATS JetStream as a peer: Debian's nats-server with JetStream and else its defaults, messages kept in files. */
+/** NATS JetStream as a peer: nats-server with JetStream and else its defaults, messages kept in files. */
 
 import { runProgram } from "../../checks/check.ts";
 import { freePort, untilListening } from "../../testing/free_ports.ts";
-import { type Peer, spawnPeer } from "./peer.ts";
+import { type Peer, type PeerProcess, spawnPeer } from "./peer.ts";
 
 const PROGRAM = "nats-server";
+
+/** A server is named by its port, so that a client can connect to the leader of a stream. */
+function spawn(directory: string, port: number, more: readonly string[] = []): PeerProcess {
+  const words = ["-js", "-a", "127.0.0.1", "-p", `${port}`, "-n", `${port}`, "-sd", directory, ...more];
+  return spawnPeer([PROGRAM, ...words], { port, logFile: `${directory}.log` });
+}
 
 /** NATS, or null where it is not installed. */
 export async function natsPeer(): Promise<Peer | null> {
@@ -15,11 +21,22 @@ export async function natsPeer(): Promise<Peer | null> {
     name: "NATS",
     version: `NATS JetStream (nats-server ${version})`,
     prepare: (directory) => Deno.mkdir(directory, { recursive: true }),
-    spawn: (directory, { port = freePort() } = {}) =>
-      spawnPeer([PROGRAM, "-js", "-a", "127.0.0.1", "-p", `${port}`, "-sd", directory], {
-        port,
-        logFile: `${directory}.log`,
-      }),
+    spawn: (directory, { port = freePort() } = {}) => spawn(directory, port),
+    spawnThree(directory) {
+      const urls = [1, 2, 3].map(() => `nats://127.0.0.1:${freePort()}`);
+      return Promise.resolve(
+        urls.map((url, index) =>
+          spawn(`${directory}/${index}`, freePort(), [
+            "--cluster_name",
+            "bench",
+            "--cluster",
+            url,
+            "--routes",
+            urls.join(","),
+          ])
+        ),
+      );
+    },
     untilServing: untilListening,
     installed: () => ({ bytes: 0, what: "not compared" }),
   };

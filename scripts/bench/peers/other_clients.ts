@@ -48,11 +48,14 @@ export async function otherConsume(client: OtherClient, load: ConsumeLoad): Prom
 }
 
 /** kcat takes lines; all of them are alike. */
-async function kcatProduce({ bootstrap, topic, records, recordBytes, acks }: ProduceLoad): Promise<number> {
+async function kcatProduce(load: ProduceLoad): Promise<number> {
+  const { bootstrap, topic, records, recordBytes, acks } = load;
+  const configs = { acks, "linger.ms": 5, "queue.buffering.max.messages": 1_000_000, ...load.configs };
+  const options = Object.entries(configs).map((pair) => `-X ${pair.join("=")}`).join(" ");
   const line = "x".repeat(recordBytes);
   const start = performance.now();
   const script = `yes ${line} | head -n ${records} | ` +
-    `kcat -P -b ${bootstrap} -t ${topic} -X acks=${acks} -X linger.ms=5 -X queue.buffering.max.messages=1000000`;
+    `kcat -P -b ${bootstrap} -t ${topic} ${options}`;
   await runClient("/bin/sh", ["-c", script], { timeoutMs: TIMEOUT_MS });
   return records / ((performance.now() - start) / 1000);
 }

@@ -5,7 +5,8 @@ import { type GoalState, goalStates, growth } from "./goals.ts";
 import type { Plot } from "./plots.ts";
 import { type BenchResult, type Conditions, type Row, rowsOf, type WorkloadResult } from "./results.ts";
 import { ONE_BROKER, TENTH } from "./workload.ts";
-import { allWorkloads } from "./workloads/all.ts";
+import { isWarm } from "./warm_up.ts";
+import { allWorkloads, HEADLINE } from "./workloads/all.ts";
 
 const OURS = "Sluice";
 
@@ -116,7 +117,42 @@ function detail(workload: WorkloadResult, usual: Conditions): string[] {
       ["figure", ...sides, "ratio, median", "min to max", "pairs"],
       cellsOf(workload),
     ),
+    ...(workload.warmUps ?? []).flatMap((costs, side) =>
+      costs.length === 0
+        ? []
+        : [`${sides[side]}'s processor time while warming up: ${costs.map(number).join("; ")}.`, ""]
+    ),
     ...workload.problems.flatMap((problem) => [problem.split("\n")[0]!, ""]),
+  ];
+}
+
+/** The figures that the headline shows of a workload. */
+const HEADLINE_FIGURES: readonly FigureName[] = [
+  ...["produceMBps", "produceCpuPerGB", "p99Ms", "brokerCpuShare", "startMs", "idleRssMiB"] as const,
+];
+
+/** One row for each workload. Its ratios are followed by the two figures that they compare. */
+function headline(measured: readonly WorkloadResult[]): string[] {
+  const chosen = measured.filter(({ name }) => HEADLINE.includes(name));
+  const rows = chosen.map((workload) => {
+    const cells = rowsOf(workload).filter(({ figure }) => HEADLINE_FIGURES.includes(figure)).map((row) => {
+      const { label, unit } = figureKinds[row.figure];
+      const ratio = `${isAhead(row) ? "" : "(!) "}${number(row.ratio.median)}x`;
+      return `${label} **${ratio}** (${number(row.ours)} and ${number(row.theirs)} ${unit})`;
+    });
+    const theirs = workload.warmUps?.[1];
+    const warm = theirs === undefined ? "" : isWarm(theirs) ? `after ${theirs.length} runs` : "no";
+    return [`[${workload.title}](#${workload.name})`, cells[0] ?? "", cells[1] ?? "", warm];
+  });
+  const versions = new Set(chosen.map(({ conditions }) => conditions.versions[0]));
+  return [
+    "## The headline",
+    "",
+    `\`deno task bench --headline\`: ${
+      [...versions].join(", ")
+    }. In parentheses are Sluice's figure and the other's.`,
+    "",
+    ...table(["workload", "speed", "cost", "the other is warm"], rows),
   ];
 }
 
@@ -186,6 +222,7 @@ export function markdown(
     `A ratio is ${OURS}'s figure divided by the other's, measured one right after the other with the same client; ` +
     "the median of the pairs counts. (!) marks what is behind.",
     "",
+    ...headline(measured),
     "## The goals",
     "",
     ...table(["figure", "goal", "reached", "ratios"], goalStates(result).map(goalRow)),

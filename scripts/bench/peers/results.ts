@@ -30,6 +30,8 @@ export interface WorkloadResult {
   /** What was on the other side. */
   readonly against: string;
   readonly pairs: readonly Pair[];
+  /** The broker's processor time in each run before the pairs: ours, then theirs. */
+  readonly warmUps?: readonly (readonly number[])[];
   /** Why there are fewer pairs than were asked for. */
   readonly problems: readonly string[];
   readonly conditions: Conditions;

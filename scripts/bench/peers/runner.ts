@@ -4,19 +4,16 @@ import { messageOf } from "../../../src/core/errors.ts";
 import type { Figures } from "./figures.ts";
 import type { Peer, PeerProcess } from "./peer.ts";
 import { untilBrokers } from "./probe.ts";
-import type { Pair } from "./results.ts";
+import type { Pair, WorkloadResult } from "./results.ts";
 import { warmFreeMemory } from "./warm_memory.ts";
+import { warmUp } from "./warm_up.ts";
 import type { Bench, Target, Workload } from "./workload.ts";
 import { warmBroker } from "./workloads/many.ts";
 
 const START_TIMEOUT_MS = 120_000;
 
 /** What {@link PairRunner.run} found. */
-export interface Pairs {
-  readonly pairs: readonly Pair[];
-  /** Why there are fewer pairs than were asked for. */
-  readonly problems: readonly string[];
-}
+export type Pairs = Pick<WorkloadResult, "pairs" | "warmUps" | "problems">;
 
 function targetOf(peer: Peer, processes: readonly PeerProcess[]): Target {
   return {
@@ -79,10 +76,11 @@ export class PairRunner {
     { pairs, endMs }: { readonly pairs: number; readonly endMs: number },
   ): Promise<Pairs> {
     const done: Pair[] = [];
+    const warmUps: number[][] = [];
     try {
       if (workload.warmUp !== undefined) {
         const bench = { ...this.bench, scale: this.bench.scale * workload.warmUp };
-        for (const peer of peers) await this.#runOne(workload, peer, bench);
+        for (const peer of peers) warmUps.push(await warmUp(() => this.#runOne(workload, peer, bench)));
       }
       const wanted = Math.min(pairs, workload.maxPairs ?? pairs);
       for (let tookMs = 0; done.length < wanted;) {
@@ -90,6 +88,7 @@ export class PairRunner {
         if (done.length > 0 && startMs + tookMs > endMs) {
           return {
             pairs: done,
+            warmUps,
             problems: [`no more than ${done.length} pairs: its share of the time was up`],
           };
         }
@@ -99,9 +98,9 @@ export class PairRunner {
         tookMs = performance.now() - startMs;
       }
     } catch (error) {
-      return { pairs: done, problems: [`ended after ${done.length} pairs: ${messageOf(error)}`] };
+      return { pairs: done, warmUps, problems: [`ended after ${done.length} pairs: ${messageOf(error)}`] };
     }
-    return { pairs: done, problems: [] };
+    return { pairs: done, warmUps, problems: [] };
   }
 
   async #runOne(workload: Workload, peer: Peer, bench: Bench): Promise<Figures> {

@@ -7,6 +7,8 @@ import { sleep } from "./process.ts";
 export interface TopicShape {
   readonly partitions: number;
   readonly replicationFactor?: number;
+  /** Further topic configs. */
+  readonly topicConfigs?: Readonly<Record<string, string>>;
 }
 
 const LEADERS_TIMEOUT_MS = 60_000;
@@ -52,7 +54,8 @@ export async function withTopic<T>(
         numPartitions: shape.partitions,
         replicationFactor: shape.replicationFactor ?? 1,
         // What is deleted leaves the disk at once: neither peer's figures should depend on what the other has written.
-        configEntries: [{ name: "file.delete.delay.ms", value: "100" }],
+        configEntries: Object.entries({ "file.delete.delay.ms": "100", ...shape.topicConfigs })
+          .map(([name, value]) => ({ name, value })),
       }],
     });
     await untilLed(admin, topic, shape.partitions);

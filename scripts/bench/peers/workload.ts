@@ -43,7 +43,7 @@ export interface Workload {
   readonly title: string;
   /** What it runs on: the brokers that are up all the time, brokers of its own, or clusters of three. */
   readonly on: "broker" | "peer" | "cluster";
-  /** How much of it runs once before the pairs, so that the code of both sides is warm. */
+  /** The fraction of it that is repeated before the pairs, until both sides are warm. */
   readonly warmUp?: number;
   /** Pairs, when it is fewer than the number that was asked for. */
   readonly maxPairs?: number;

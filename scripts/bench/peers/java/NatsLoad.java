@@ -1,15 +1,17 @@
 import io.nats.client.Connection;
 import io.nats.client.JetStream;
-import io.nats.client.JetStreamManagement;
+import io.nats.client.JetStreamApiException;
 import io.nats.client.JetStreamOptions;
 import io.nats.client.JetStreamSubscription;
 import io.nats.client.Message;
 import io.nats.client.Nats;
 import io.nats.client.Options;
 import io.nats.client.PushSubscribeOptions;
+import io.nats.client.api.ClusterInfo;
 import io.nats.client.api.PublishAck;
 import io.nats.client.api.StorageType;
 import io.nats.client.api.StreamConfiguration;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Random;
@@ -29,13 +31,29 @@ public class NatsLoad {
             .connectionTimeout(Duration.ofSeconds(5)).build();
         try (Connection connection = Nats.connect(options)) {
             switch (args[0]) {
-                case "create" -> connection.jetStreamManagement().addStream(StreamConfiguration.builder().name(args[2])
-                    .subjects(args[2]).storageType(StorageType.File).build());
+                case "create" -> create(connection, args);
                 case "delete" -> connection.jetStreamManagement().deleteStream(args[2]);
                 case "produce" -> produce(connection, args);
                 case "consume" -> consume(connection, args);
                 case "latency" -> latency(connection, args);
                 default -> throw new IllegalArgumentException(args[0]);
+            }
+        }
+    }
+
+    /** create SERVER STREAM REPLICAS: prints the port of the stream's leader. A new cluster refuses until it has one. */
+    private static void create(Connection connection, String[] args) throws Exception {
+        StreamConfiguration stream = StreamConfiguration.builder().name(args[2]).subjects(args[2])
+            .storageType(StorageType.File).replicas(Integer.parseInt(args[3])).build();
+        for (int attempt = 1; ; attempt++) {
+            try {
+                ClusterInfo cluster = connection.jetStreamManagement().addStream(stream).getClusterInfo();
+                int port = cluster == null ? connection.getServerInfo().getPort() : Integer.parseInt(cluster.getLeader());
+                System.out.printf("{\"leaderPort\":%d}%n", port);
+                return;
+            } catch (IOException | JetStreamApiException error) {
+                if (attempt == 30) throw error;
+                Thread.sleep(500);
             }
         }
     }

@@ -6,7 +6,7 @@ import { coreWorkloads } from "./cores.ts";
 import { latencyWorkloads } from "./latency.ts";
 import { recovery, startAndIdle } from "./life.ts";
 import { bareWorkloads, manyWorkloads, rawWorkloads, tansuWorkloads } from "./many.ts";
-import { natsWorkloads } from "./nats.ts";
+import { natsWorkloads, replicatedNats } from "./nats.ts";
 import { otherClientWorkloads } from "./other_clients.ts";
 import { tenTimesWorkloads } from "./ten_times.ts";
 import { tlsWorkload } from "./tls.ts";
@@ -15,6 +15,13 @@ import { replicatedTransactions, transactionWorkloads } from "./transactions.ts"
 
 /** Runs by itself, and gives the plots rather than pairs. */
 export const SWEEP = "sweep";
+
+/** The workloads of `--headline`, from which the README takes its figures. At most twelve. */
+export const HEADLINE: readonly string[] = [
+  ...["start-and-idle", "1k", "100-partitions", "flush", "latency-10k", "50-producers"],
+  ...clusterWorkloads.map(({ name }) => name),
+  replicatedNats.name,
+];
 
 export const allWorkloads: readonly Workload[] = [
   startAndIdle,
@@ -32,6 +39,7 @@ export const allWorkloads: readonly Workload[] = [
   ...tansuWorkloads,
   ...clusterWorkloads,
   replicatedTransactions,
+  replicatedNats,
   ...tenTimesWorkloads,
   recovery,
 ];

@@ -1,7 +1,8 @@
-/** Three brokers on one machine, everything on all of them. */
+/** Three brokers on one machine, three replicas, acks=all, and records of 1 KB in batches of 16 KiB. */
 
 import { latency, type LatencyLoad } from "../clients.ts";
 import type { Figures } from "../figures.ts";
+import { otherProduce } from "../other_clients.ts";
 import { undisturbed } from "../process.ts";
 import { withTopic } from "../topics.ts";
 import { type Bench, costOf, type Target, WARM_UP, type Workload } from "../workload.ts";
@@ -23,19 +24,59 @@ async function replicatedLatency(target: Target, bench: Bench): Promise<Figures>
   });
 }
 
+/** An idempotent librdkafka has at most five batches in flight to a broker; without idempotence it has no limit. */
+async function throughKcat(target: Target, bench: Bench, idempotent: boolean): Promise<Figures> {
+  return await withTopic(target.bootstrap, { ...REPLICATED, partitions: 12 }, async (topic) => {
+    const records = Math.round((idempotent ? 32_000 : 96_000) * bench.scale);
+    const configs = { "enable.idempotence": `${idempotent}`, "batch.num.messages": 16 };
+    const load = {
+      bootstrap: target.bootstrap,
+      topic,
+      records,
+      recordBytes: 1000,
+      acks: "all",
+      configs,
+    } as const;
+    const { result, cost } = await costOf(target, () => otherProduce("kcat", load));
+    return {
+      produceMBps: result / 1000,
+      produceCpuPerGB: cost.cpuSeconds / (records / 1e6),
+      peakRssMiB: cost.peakRssMiB,
+    };
+  });
+}
+
+function throughJava(name: string, partitions: number): Workload {
+  const load = {
+    ...REPLICATED,
+    partitions,
+    records: 60_000,
+    recordBytes: 1000,
+    acks: "all",
+    consume: true,
+  } as const;
+  return {
+    ...{ name, title: `3 replicas, Java, idempotent, ${partitions} partitions`, on: "cluster", warmUp: 1 },
+    runOn: (target, bench) => runTools(target, bench, load),
+  };
+}
+
 export const clusterWorkloads: readonly Workload[] = [
   {
-    name: "three-brokers",
-    title: "three brokers, 3 replicas, 1 KB records, acks=all, 3 partitions",
-    ...{ on: "cluster", warmUp: 2 },
-    runOn: (target, bench) =>
-      runTools(target, bench, {
-        ...{ ...REPLICATED, records: 60_000, recordBytes: 1000, acks: "all", consume: true },
-      }),
+    name: "three-brokers-many",
+    title: "3 replicas, librdkafka, many batches in flight, 12 partitions",
+    ...{ on: "cluster", warmUp: 1, runOn: (target, bench) => throughKcat(target, bench, false) },
   },
   {
+    name: "three-brokers-few",
+    title: "3 replicas, librdkafka, idempotent, few batches in flight, 12 partitions",
+    ...{ on: "cluster", warmUp: 1, runOn: (target, bench) => throughKcat(target, bench, true) },
+  },
+  throughJava("three-brokers", 12),
+  throughJava("three-brokers-200", 200),
+  {
     name: "three-brokers-latency",
-    title: "three brokers, 3 replicas, 2,000 records/s of 1 KB, acks=all",
+    title: "3 replicas, 2,000 records/s, a reader at the end of the log",
     ...{ on: "cluster", warmUp: WARM_UP, runOn: replicatedLatency },
   },
 ];

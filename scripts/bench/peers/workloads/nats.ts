@@ -11,25 +11,25 @@ const RECORD_BYTES = 1000;
 const RECORDS = 120_000;
 const RATE = 10_000;
 
+/** Runs `task` with a new stream that has a replica on each server, and the address of the stream's leader. */
 async function withStream(
-  { bootstrap }: Target,
+  { port, pids }: Target,
   bench: Bench,
-  task: (stream: string) => Promise<Figures>,
+  task: (stream: string, leader: string) => Promise<Figures>,
 ): Promise<Figures> {
-  const stream = `bench-${crypto.randomUUID().slice(0, 8)}`;
-  await natsLoad(bench.clients, "create", [bootstrap, stream]);
+  const [stream, server] = [`bench-${crypto.randomUUID().slice(0, 8)}`, `127.0.0.1:${port}`];
+  const { leaderPort } = await natsLoad(bench.clients, "create", [server, stream, pids.length]);
   try {
-    return await task(stream);
+    return await task(stream, `127.0.0.1:${leaderPort}`);
   } finally {
-    await natsLoad(bench.clients, "delete", [bootstrap, stream]);
+    await natsLoad(bench.clients, "delete", [server, stream]);
   }
 }
 
 function throughNats(target: Target, bench: Bench): Promise<Figures> {
-  return withStream(target, bench, async (stream) => {
+  return withStream(target, bench, async (stream, bootstrap) => {
     const records = Math.round(RECORDS * bench.scale);
     const gigabytes = records * RECORD_BYTES / 1e9;
-    const { bootstrap } = target;
     const produced = await costOf(
       target,
       () => natsLoad(bench.clients, "produce", [bootstrap, stream, records, RECORD_BYTES]),
@@ -49,9 +49,9 @@ function throughNats(target: Target, bench: Bench): Promise<Figures> {
 }
 
 function latencyOfNats(target: Target, bench: Bench): Promise<Figures> {
-  return withStream(target, bench, async (stream) => {
+  return withStream(target, bench, async (stream, bootstrap) => {
     const seconds = latencySeconds(bench);
-    const args = [target.bootstrap, stream, RATE, seconds, WARM_UP_SECONDS, RECORD_BYTES];
+    const args = [bootstrap, stream, RATE, seconds, WARM_UP_SECONDS, RECORD_BYTES];
     const { result, cost } = await undisturbed(() =>
       costOf(target, () => natsLoad(bench.clients, "latency", args))
     );
@@ -67,6 +67,17 @@ function latencyOfNats(target: Target, bench: Bench): Promise<Figures> {
 }
 
 const isNats = ({ peer }: Target) => peer.name === "NATS";
+
+export const replicatedNats: Workload = {
+  name: "nats-replicas",
+  title: "3 replicas of one partition or stream, Java, beside NATS JetStream",
+  ...{ on: "cluster", against: "NATS", warmUp: WARM_UP },
+  runOn: (target, bench) =>
+    isNats(target) ? throughNats(target, bench) : runTools(target, bench, {
+      ...{ partitions: 1, replicationFactor: 3, records: RECORDS, recordBytes: RECORD_BYTES },
+      ...{ acks: "all", consume: true },
+    }),
+};
 
 export const natsWorkloads: readonly Workload[] = [
   {

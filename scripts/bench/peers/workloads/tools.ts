@@ -2,26 +2,24 @@
 
 import { type ConsumeLoad, consumerPerformance, type ProduceLoad, producerPerformance } from "../clients.ts";
 import type { Figures } from "../figures.ts";
-import { withTopic } from "../topics.ts";
+import { type TopicShape, withTopic } from "../topics.ts";
 import { type Bench, costOf, type Target, WARM_UP, type Workload } from "../workload.ts";
 
 /** One workload of the tools. */
-export interface ToolLoad {
-  readonly partitions: number;
+export interface ToolLoad extends TopicShape {
   readonly records: number;
   readonly recordBytes: number;
   readonly acks: ProduceLoad["acks"];
   readonly configs?: Readonly<Record<string, string | number>>;
   /** Whether what was produced is read afterwards. */
   readonly consume: boolean;
-  readonly replicationFactor?: number;
 }
 
 /** Produces, and then perhaps consumes, and takes down rates and what they cost the broker. */
 export async function runTools(target: Target, bench: Bench, load: ToolLoad): Promise<Figures> {
-  const { partitions, replicationFactor = 1, recordBytes, acks, configs = {} } = load;
+  const { recordBytes, acks, configs = {} } = load;
   const records = Math.round(load.records * bench.scale);
-  return await withTopic(target.bootstrap, { partitions, replicationFactor }, async (topic) => {
+  return await withTopic(target.bootstrap, load, async (topic) => {
     const { bootstrap, configs: access } = target.secure ?? { ...target, configs: {} };
     const produced = await costOf(target, () => {
       const all = { ...configs, ...access };
@@ -129,6 +127,10 @@ export const toolWorkloads: readonly Workload[] = [
   workload("1000-partitions", "1 KB records, acks=1, 1,000 partitions", {
     partitions: 1000,
     records: 100_000,
+  }),
+  workload("flush", "1 KB records, acks=all, flush.messages=1", {
+    ...{ records: 60_000, acks: "all", consume: false },
+    topicConfigs: { "flush.messages": "1" },
   }),
   codec("gzip"),
   codec("snappy"),
