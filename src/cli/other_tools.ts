@@ -1,5 +1,7 @@
 /** Translates words that people know from Kafka's tools, kcat and rpk into the form that our commands accept. */
 
+import { entryOf } from "../core/collections/tables.ts";
+
 /** Maps options of other tools to the equivalent Sluice options. Each takes one value, and only the name differs. */
 const RENAMED: Readonly<Record<string, string>> = {
   "--bootstrap-server": "--bootstrap",
@@ -72,7 +74,7 @@ export function translated(words: readonly string[]): string[] | null {
   for (let at = 0; at < rest.length; at++) {
     const word = rest[at]!;
     if (word === "--") return isChanged ? [...found, ...keysInLines(lineForm), ...rest.slice(at)] : null;
-    const name = RENAMED[word] ?? word;
+    const name = entryOf(RENAMED, word) ?? word;
     if (word === "--from-beginning") found.push("--from", "start");
     else if (BARE.has(word)) found.push(...(rest[++at] ?? "").split(","));
     else if (name === "-X") {

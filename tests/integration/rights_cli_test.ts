@@ -98,6 +98,7 @@ const wrong: readonly [string[], RegExp][] = [
   [["quota", "add", "producer_byte_rate=1"], /expected --for, --client-id or --ip/],
   [["quota", "add", "--for", "alice", "producer_byte_rate=fast"], /invalid limit "fast"/],
   [["quota", "add", "--for", "alice", "speed=1"], /Invalid configuration key speed/],
+  [["quota", "add", "--for", "alice", "constructor=1"], /Invalid configuration key constructor/],
 ];
 
 for (const [words, message] of wrong) {

@@ -227,7 +227,7 @@ export class LogRepairs {
       return followed.isActive ? answer : null;
     } catch (error) {
       const fields = { partition: followed.name, reason: messageOf(error) };
-      this.#parts.logger.warn("failed to list the offsets of a leader", fields);
+      this.#parts.logger.warn("failed to get the offsets or the producer state of a leader", fields);
       return null;
     }
   }

@@ -65,8 +65,9 @@ async function add(cluster: Cluster, node: number, at: Address | undefined): Pro
   const replica = quorum.replicas.find((one) => one.id === node);
   if (replica === undefined) {
     throw new CommandError([
-      `node ${node} is not an observer of the quorum; expected one of ` +
-      `${idsOf(quorum, (one) => !one.isVoter)}`,
+      `node ${node} is not an observer of the quorum; its observers are: ${
+        idsOf(quorum, (one) => !one.isVoter)
+      }`,
       'Start one with "sluice controller --join HOST:PORT".',
     ]);
   }

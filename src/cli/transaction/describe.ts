@@ -10,7 +10,7 @@ import { complain } from "../context.ts";
 import { shortPartitions } from "../shared/group_names.ts";
 import { message, someArguments, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { inWords } from "./hanging.ts";
+import { inWords } from "./durations.ts";
 
 type Described = OutputOf<typeof describeTransaction>;
 

@@ -1,5 +1,6 @@
 /** Finds the kind of a file in a data directory, by its name and that of its directory. */
 
+import { entryOf } from "../../core/collections/tables.ts";
 import {
   CLEAN_SHUTDOWN_MARKER,
   CLEANED_SUFFIX,
@@ -80,7 +81,7 @@ const kindOfName: Readonly<Record<string, FileKind>> = {
 export function knownFile(path: string): KnownFile | null {
   const name = withoutState(baseName(path));
   const partition = partitionOfDirectory(baseName(parentOf(path)));
-  const kind = kindOfName[name];
+  const kind = entryOf(kindOfName, name);
   if (kind !== undefined) return { path, kind, baseOffset: 0, partition };
   for (const [suffix, kind] of kindOfSuffix) {
     const baseOffset = offsetOfName(name, suffix);

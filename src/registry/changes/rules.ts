@@ -1,5 +1,6 @@
 /** Validates the rules of a schema or of a subject's settings. Clients apply the rules and rely on this validation. */
 
+import { entryOf } from "../../core/collections/tables.ts";
 import { listsOf } from "./data_contract.ts";
 import { refusals } from "../errors.ts";
 import type { Rule, RuleSet } from "../records.ts";
@@ -21,7 +22,7 @@ export function checkRules(rules: RuleSet | null | undefined): void {
       const { name = "" } = rule;
       if (names.has(name)) throw refusals.invalidRules(`Found rule with duplicate name '${name}'`);
       names.add(name);
-      checkRule(rule, MODES[list] ?? []);
+      checkRule(rule, entryOf(MODES, list) ?? []);
     }
   }
 }

@@ -1,5 +1,6 @@
 /** Validates quota entities and limits, with the same checks as Kafka (KIP-546, KIP-612). */
 
+import { entryOf } from "../../core/collections/tables.ts";
 import type { HostAddresses } from "./host_addresses.ts";
 
 /** The entity types that a quota can apply to. */
@@ -48,7 +49,7 @@ export function hostsIn(entities: Iterable<Entity>): string[] {
 /** Returns the error message if the quota `key` or its `value` is invalid for the entity, otherwise null. */
 export function limitProblem(entity: Entity, key: string, value: number): string | null {
   const isIp = entity.some(({ entityType }) => entityType === "ip");
-  const kind = (isIp ? ipKeys : clientKeys)[key];
+  const kind = entryOf(isIp ? ipKeys : clientKeys, key);
   if (kind === undefined) return `Invalid configuration key ${key}`;
   if (!Number.isFinite(value)) return `Quota ${key} must be a finite number`;
   if (value <= 0) return `Quota ${key} must be greater than 0`;

@@ -1,5 +1,6 @@
 /** Picks the decoder for the records of one of Kafka's internal topics. */
 
+import { entryOf } from "../../../core/collections/tables.ts";
 import type { TopicPartition } from "../../../log/files/file_names.ts";
 import type { Decoded } from "./coordinator_record.ts";
 
@@ -25,7 +26,7 @@ export async function decoderFor(
   decoding: Decoding,
   partition: TopicPartition | null,
 ): Promise<Decoder | null> {
-  switch (decoding === "auto" ? decodingOfTopic[partition?.topic ?? ""] ?? "none" : decoding) {
+  switch (decoding === "auto" ? entryOf(decodingOfTopic, partition?.topic ?? "") ?? "none" : decoding) {
     case "offsets":
       return (await import("./offsets.ts")).decodeOffsetsRecord;
     case "transactions":

@@ -118,5 +118,5 @@ export async function removeFromQuorum(cluster: Cluster, node: number): Promise<
 }
 
 export function idsOf({ replicas }: QuorumDescription, filter: (replica: QuorumReplica) => boolean): string {
-  return replicas.filter(filter).map((one) => one.id).join(", ") || "none, as there is none";
+  return replicas.filter(filter).map((one) => one.id).join(", ") || "none";
 }
