@@ -13,10 +13,7 @@ import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 
 const QUOTE = 0x22;
-/**
- * The prefix that marks a JSON string as the digits of a bigint. Real data never starts with it, because a lone
- * surrogate has no UTF-8 encoding.
- */
+/** Marks a JSON string as the digits of a bigint. Real data cannot contain it: it has no UTF-8 encoding. */
 const BIGINT = "\ud800";
 
 /** A warning about data that could still be decoded. */
@@ -122,20 +119,13 @@ export class JsonOutput extends ByteWriter {
 }
 
 /** The JSON text of a record's data. Throws {@link SchemaError} when the data violate the schema. */
-export function decodeText(
-  schema: Schema,
-  data: Uint8Array,
-  output = new JsonOutput(),
-): string {
+export function decodeText(schema: Schema, data: Uint8Array, output = new JsonOutput()): string {
   const remark = output.append(schema, new ByteReader(data));
   if (remark?.isBreach) throw new SchemaError(remark.text);
   return output.textFrom(0);
 }
 
-/**
- * Like {@link decodeText}, but returns a value. A 64-bit integer of Avro or Protobuf is a number, or a bigint where a
- * number would be inexact.
- */
+/** Like {@link decodeText}, but returns a value. A 64-bit integer becomes a bigint if a number would be inexact. */
 export function decodeValue(schema: Schema, data: Uint8Array): unknown {
   const text = decodeText(schema, data, Object.assign(new JsonOutput(), { purpose: "value" as const }));
   if (schema.type === "JSON" || !text.includes('"\\ud800')) return JSON.parse(text);

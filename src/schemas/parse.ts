@@ -1,7 +1,6 @@
 /** Finds the parser for a schema type. Parsers are large, so each is loaded on first use. */
 
-import type { ParseSchema, SchemaType } from "./schema.ts";
-import { SCHEMA_TYPES, SchemaError } from "./schema.ts";
+import { type ParseSchema, SCHEMA_TYPES, SchemaError, type SchemaType } from "./schema.ts";
 
 /** Returns the parser of a type. Throws {@link SchemaError} for an unknown type. */
 export type ParserOf = (type: string) => Promise<ParseSchema>;

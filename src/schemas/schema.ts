@@ -7,10 +7,7 @@ import type { EditTags } from "./tags.ts";
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
-/**
- * The maximum size of the JSON of one key or value. A limit is needed, because a few bytes can decode to any number of
- * values.
- */
+/** The maximum JSON size of one key or value. Without it, a few bytes could decode to any number of values. */
 export const MAX_JSON_BYTES = 64 * 1024 * 1024;
 
 /** An invalid schema, or data that do not match it. The message says what is wrong and what was expected. */
@@ -58,16 +55,11 @@ export interface Schema<Model = unknown> {
   readonly withoutExtensions?: string;
   /** The full name of the record or message, for subject name strategies; null where there is none. */
   readonly recordName: string | null;
-  /**
-   * Returns the full name of the message type that `data` uses. Exists only for schema types that can define several
-   * message types. Throws for invalid data.
-   */
+  /** For Protobuf: returns the full name of the message type that `data` uses. Throws for invalid data. */
   recordNameIn?(data: Uint8Array): string;
   /** The names of the fields of a record, or of the first message. */
   readonly fieldNames: readonly string[];
-  /**
-   * A defect that leaves the schema usable, but for which a registry may reject it. Null or omitted when there is none.
-   */
+  /** A defect that leaves the schema usable, but for which a registry may reject it. Null if there is none. */
   readonly flaw?: string | null;
   /** Calls `edit` for each record and field, and returns the canonical text with the new tags. */
   withTags(edit: EditTags): string;
@@ -75,12 +67,7 @@ export interface Schema<Model = unknown> {
   isSameInFull?(other: Schema<Model>): boolean;
   /** The reasons why this schema cannot read data of `writer`, a schema of the same type. */
   incompatibilitiesWith(writer: Schema<Model>): readonly Incompatibility[];
-  /** Decodes a record's data, which follow the schema id, to JSON text. Throws {@link SchemaError}. */
-  decode(data: Uint8Array): string;
-  /**
-   * Decodes `data` and writes its JSON to `output`, reporting recoverable problems as remarks. Called by
-   * `JsonOutput.append`.
-   */
+  /** Decodes `data` and writes its JSON to `output`. Reports recoverable problems with `output.remark`. */
   writeJson(data: ByteReader, output: JsonOutput): void;
   /** Encodes a JSON text as record data, without the schema id prefix. Throws {@link SchemaError}. */
   encode(json: string): Uint8Array;

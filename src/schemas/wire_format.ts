@@ -16,7 +16,7 @@ export type SchemaName = number | string;
 /** A key or value that was written with a schema. */
 export interface SchemaData {
   readonly schema: SchemaName;
-  /** The bytes for `Schema.decode`. */
+  /** The encoded key or value, without the schema id. */
   readonly data: Uint8Array;
   readonly isInHeader: boolean;
 }
@@ -46,7 +46,9 @@ export function schemaDataOf(
   for (let at = headers.length - 1; at >= 0; at--) {
     const { key, value } = headers[at]!;
     const named = key === SCHEMA_HEADERS[part] && value !== null ? withName(value) : null;
-    if (named !== null) return { schema: named.schema, data: joined(named.data, bytes), isInHeader: true };
+    if (named === null) continue;
+    const data = named.data.length === 0 ? bytes : concatenate([named.data, bytes]);
+    return { schema: named.schema, data, isInHeader: true };
   }
   return withName(bytes);
 }
@@ -61,11 +63,8 @@ function withName(bytes: Uint8Array): SchemaData | null {
     return { schema: idIn(bytes), data: bytes.subarray(ID_BYTES), isInHeader: false };
   }
   if (bytes[0] !== GUID || bytes.length < GUID_BYTES) return null;
-  return {
-    schema: javaUuid(bytes.subarray(1, GUID_BYTES)),
-    data: bytes.subarray(GUID_BYTES),
-    isInHeader: false,
-  };
+  const schema = javaUuid(bytes.subarray(1, GUID_BYTES));
+  return { schema, data: bytes.subarray(GUID_BYTES), isInHeader: false };
 }
 
 /** Encodes the JSON text of a key or value. Throws {@link SchemaError} when it does not match the schema. */
@@ -91,10 +90,7 @@ export function withId(id: number, data: Uint8Array): Uint8Array {
   return concatenate([Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id), data]);
 }
 
-/**
- * Returns the data in the form that programs without a registry write. For Protobuf, this removes the leading message
- * indexes.
- */
+/** Returns the data as programs without a registry write it. For Protobuf, this removes the message indexes. */
 export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
   if (type !== "PROTOBUF") return data;
   const reader = new ByteReader(data);
@@ -104,8 +100,4 @@ export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
 
 function idIn(bytes: Uint8Array): number {
   return ((bytes[1]! << 24) | (bytes[2]! << 16) | (bytes[3]! << 8) | bytes[4]!) >>> 0;
-}
-
-function joined(start: Uint8Array, end: Uint8Array): Uint8Array {
-  return start.length === 0 ? end : concatenate([start, end]);
 }

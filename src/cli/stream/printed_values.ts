@@ -3,6 +3,7 @@
  * JSON has 64-bit integers as text, and only the schema distinguishes them from strings of digits.
  */
 
+import { decodeText } from "../../schemas/json_output.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -44,7 +45,7 @@ export class PrintedValues {
     const { [part]: bytes, headers } = jsonRecord(line);
     const named = bytes instanceof Uint8Array ? schemaDataOf(part, bytes, headers) : null;
     const schema = named && await this.#schemaOf(named.schema, topic);
-    if (named && schema && isDecodedAs(found.json, () => schema.decode(named.data))) {
+    if (named && schema && isDecodedAs(found.json, () => decodeText(schema, named.data))) {
       return encodeUtf8(jsonOf(decodeValue(schema, named.data)));
     }
     await this.#warn("no schema in the registry matches this JSON");

@@ -1,6 +1,5 @@
 /** Implements the `Schema` interface of src/schemas/schema.ts for Avro. */
 
-import { decodeText } from "../json_output.ts";
 import type { Schema } from "../schema.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { decoderOf } from "./data/decode.ts";
@@ -16,10 +15,11 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
   const referred = [...references.values()].map((one) => parser.parse(one)).filter(isNamed).map(nameOf);
   parser.flaw = null;
   const root = parser.parse(text);
-  const schema: Schema<AvroType> = {
+  const canonical = printType(root, referred);
+  return {
     type: "AVRO",
     model: root,
-    canonical: printType(root, referred),
+    canonical,
     flaw: parser.flaw,
     recordName: root.kind === "record" ? root.fullName : null,
     fieldNames: root.kind === "record" ? root.fields.map(({ name }) => name) : [],
@@ -29,12 +29,10 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     get resolved() {
       return printType(root, []);
     },
-    withTags: (edit) => editTags(schema.canonical, edit),
+    withTags: (edit) => editTags(canonical, edit),
     isSameInFull: (other) => printNormalized(root, []) === printNormalized(other.model, []),
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
-    decode: (data) => decodeText(schema, data),
     writeJson: decoderOf(root),
     encode: (json) => encode(root, json),
   };
-  return schema;
 }

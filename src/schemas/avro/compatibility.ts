@@ -54,10 +54,7 @@ class Comparison {
    */
   readonly #known = new Pairs<{ canRead: boolean; readonly isReported: boolean }>();
 
-  /**
-   * Whether `reader` can read data of `writer`. A null `path` turns off reporting, which is used when trying union
-   * branches.
-   */
+  /** Whether `reader` can read data of `writer`. With a null `path`, no incompatibility is reported. */
   canRead(reader: AvroType, writer: AvroType, path: string | null): boolean {
     const known = this.#known.get(reader, writer);
     if (known !== undefined && (known.canRead || known.isReported || path === null)) return known.canRead;
@@ -109,10 +106,7 @@ class Comparison {
     return this.#report("TYPE_MISMATCH", path, info);
   }
 
-  /**
-   * Whether the reader's name matches the writer's name. Names are compared without their namespaces, but an alias must
-   * match the writer's full name.
-   */
+  /** Whether the names match without their namespaces, or an alias of the reader is the writer's full name. */
   #hasName(reader: NamedType, writer: NamedType, path: string | null): boolean {
     return simpleNameOf(reader.fullName) === simpleNameOf(writer.fullName) ||
       reader.aliases.includes(writer.fullName) ||
@@ -147,10 +141,7 @@ class Comparison {
     );
   }
 
-  /**
-   * Records an incompatibility, unless `path` is null. Always returns false, so that a failed check can return this
-   * call's result.
-   */
+  /** Records an incompatibility, unless `path` is null. Always returns false, for the caller to return. */
   #report(rule: keyof typeof SENTENCES, path: string | null, info: string): false {
     if (path !== null) {
       const place = path === "" ? "/" : path;

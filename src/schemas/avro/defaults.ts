@@ -4,16 +4,10 @@ import { isFields, longOf, plainNumber, WrittenNumber } from "../../core/text/ex
 import { Pairs } from "../pairs.ts";
 import type { AvroType, RecordType } from "./types.ts";
 
-/**
- * Caches results by record type and JSON object. Without the cache, unions of recursive records would take exponential
- * time.
- */
+/** Caches results by record type and value. Otherwise unions of recursive records would take exponential time. */
 const known = new Pairs<boolean>();
 
-/**
- * Whether `value` is a valid default for `type`. Like Avro's Java library, it does not check enum symbols or fixed
- * sizes.
- */
+/** Whether `value` is a valid default for `type`. As in Avro's Java library, symbols and sizes are not checked. */
 export function isValidDefault(type: AvroType, value: unknown): boolean {
   switch (type.kind) {
     case "null":
@@ -45,10 +39,7 @@ export function isValidDefault(type: AvroType, value: unknown): boolean {
   }
 }
 
-/**
- * Whether each field of a record has a valid value in `value` or has a default. The field defaults themselves are
- * validated elsewhere.
- */
+/** Whether each field of a record either has a valid value in `value` or has a default. */
 function hasValidFields({ fields }: RecordType, value: Readonly<Record<string, unknown>>): boolean {
   return fields.every((field) =>
     Object.hasOwn(value, field.name)

@@ -3,6 +3,7 @@
 import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
 import { placeOfError } from "../../core/text/json_syntax.ts";
+import { shortened } from "../json/text.ts";
 import { SchemaError } from "../schema.ts";
 import { isValidDefault } from "./defaults.ts";
 import { definitionOf, printJson, printType } from "./print.ts";
@@ -150,10 +151,7 @@ export class Parser {
     return { fullName, doc: docOf(json), aliases, attributes: attributesOf(json, reserved) };
   }
 
-  /**
-   * Registers a type under its name. An identical redefinition is allowed, because referenced schemas may define the
-   * same type.
-   */
+  /** Registers a named type. An identical redefinition is allowed, because two references may both define it. */
   #define(type: NamedType): NamedType {
     const known = this.#names.get(type.fullName);
     if (known === undefined) this.#names.set(type.fullName, type);
@@ -180,16 +178,10 @@ function jsonOf(text: string): unknown {
 
 /** Formats a part of the schema for an error message, truncated if it is long. */
 function shown(json: unknown): string {
-  return shortened(printJson(json));
+  return shortened(printJson(json), MAX_SHOWN);
 }
 
-function shortened(text: string): string {
-  return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}...` : text;
-}
-
-/**
- * Returns the full name for `name` in `namespace`. A name with a dot is already a full name; ".Name" has no namespace.
- */
+/** Returns the full name of `name`. A name with a dot is already a full name; ".Name" has no namespace. */
 function fullNameOf(name: string, namespace: string): string {
   if (name.startsWith(".") && !name.includes(".", 1)) return name.slice(1);
   return name.includes(".") || namespace === "" ? name : `${namespace}.${name}`;
@@ -256,6 +248,6 @@ function sizeOf(json: Fields): number {
  */
 function flawOf(field: Field): string | null {
   if (field.default === undefined || isValidDefault(field.type, field.default)) return null;
-  const wanted = shortened(printType(field.type, []));
+  const wanted = shortened(printType(field.type, []), MAX_SHOWN);
   return `Invalid default for field ${field.name}: ${shown(field.default)} not a ${wanted}`;
 }

@@ -1,6 +1,7 @@
 /** Prints a schema as JSON in the same form as Avro's Java library, because a registry stores and returns that text. */
 
-import { plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
+import { plainNumber, printExact } from "../../core/text/exact_json.ts";
+import { printTree } from "../json/text.ts";
 import { typedDefault } from "./typed_default.ts";
 import {
   type Attributes,
@@ -33,14 +34,12 @@ export function definitionOf(type: NamedType): string {
 
 /** Prints a value as JSON, with numbers formatted as in Java. */
 export function printJson(value: unknown, order: Order = "as written"): string {
-  const number = plainNumber(value);
-  if (typeof number === "number") {
-    return printNumber(value instanceof WrittenNumber ? value.text : String(value));
-  }
-  if (Array.isArray(value)) return `[${value.map((item) => printJson(item, order)).join(",")}]`;
-  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
-  const entries = inOrder(Object.entries(value), order);
-  return `{${entries.map(([name, one]) => `${JSON.stringify(name)}:${printJson(one, order)}`).join(",")}}`;
+  return printTree(
+    value,
+    order === "sorted",
+    (leaf) =>
+      typeof plainNumber(leaf) === "number" ? printNumber(printExact(leaf)) : JSON.stringify(leaf) ?? "null",
+  );
 }
 
 type Order = "as written" | "sorted";
@@ -111,23 +110,16 @@ class Printer {
   }
 
   #attributes(attributes: Attributes, isLogical = attributes.has("logicalType")): string {
-    const first = isLogical && this.#order === "sorted" ? LOGICAL_ATTRIBUTES : [];
-    const entries = [
-      ...first.filter((name) => attributes.has(name)).map((name) => [name, attributes.get(name)] as const),
-      ...inOrder([...attributes], this.#order).filter(([name]) => !first.includes(name)),
-    ];
-    return entries.map(([name, value]) => `,${JSON.stringify(name)}:${printJson(value, this.#order)}`).join(
-      "",
-    );
+    const names = [...attributes.keys()];
+    const first = isLogical ? LOGICAL_ATTRIBUTES.filter((name) => attributes.has(name)) : [];
+    const ordered = this.#order === "sorted" ? [...new Set([...first, ...names.sort()])] : names;
+    return ordered.map((name) => `,${JSON.stringify(name)}:${printJson(attributes.get(name), this.#order)}`)
+      .join("");
   }
 }
 
 /** In a normalized schema, these attributes of a logical type are printed first, before the sorted attributes. */
 const LOGICAL_ATTRIBUTES = ["logicalType", "precision", "scale"];
-
-function inOrder<T>(entries: [string, T][], order: Order): [string, T][] {
-  return order === "sorted" ? entries.sort(([left], [right]) => left < right ? -1 : 1) : entries;
-}
 
 /** Returns the simple name if the type is in the enclosing `namespace`; otherwise returns the full name. */
 function shortName(fullName: string, namespace: string): string {
@@ -135,10 +127,7 @@ function shortName(fullName: string, namespace: string): string {
   return namespaceOf(fullName) === namespace && !isPrimitive(name) ? name : fullName;
 }
 
-/**
- * Formats a JSON number: an integer literal stays unchanged, and other numbers are formatted like Java's
- * `Double.toString`.
- */
+/** Formats a JSON number. An integer stays unchanged; others are formatted like Java's `Double.toString`. */
 function printNumber(text: string): string {
   const number = Number(text);
   if (!/[.eE]/.test(text) || !Number.isFinite(number)) return text;

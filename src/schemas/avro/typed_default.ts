@@ -4,10 +4,7 @@ import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json
 import { shortestFloat } from "./data/scalars.ts";
 import type { AvroType } from "./types.ts";
 
-/**
- * Returns the value with floats and doubles in floating-point notation, because Avro's Java library prints them with a
- * decimal point.
- */
+/** Converts floats and doubles to floating-point notation, because Avro's Java library prints them that way. */
 export function typedDefault(type: AvroType, value: unknown): unknown {
   switch (type.kind) {
     case "float":

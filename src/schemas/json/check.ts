@@ -10,13 +10,10 @@ import { messageOf } from "../../core/errors.ts";
 import { SchemaError } from "../schema.ts";
 import { KEYWORDS } from "./keywords.ts";
 import { finderOf, unicodeSource } from "./pattern.ts";
-import { quoted } from "./text.ts";
+import { pointerSteps, quoted } from "./text.ts";
 import type { Definitions, Fields, Subschema } from "./unify.ts";
 
-/**
- * Returns the validation error of a value, or null if it is valid. Throws {@link SchemaError} when the schema cannot
- * check the value.
- */
+/** Returns the validation error of a value, or null. Throws {@link SchemaError} if the schema cannot check it. */
 export type Check = (value: unknown) => string | null;
 
 /** The values of `format` that are validated. Any other format is treated as user-defined and ignored. */
@@ -85,15 +82,16 @@ function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown):
     wantedBy(one, lookup)
   );
   const path = decodeURIComponent(deepest.instanceLocation.slice(1));
-  const value = stepsOf(deepest.instanceLocation).reduce((at, step) => (at as Fields)[step], data);
+  const value = pointerSteps(deepest.instanceLocation, decodeURIComponent).reduce(
+    (at, step) => (at as Fields)[step],
+    data,
+  );
   return `${path === "" ? "the value" : `"${path}"`} is ${quoted(value)}, but must ${
     [...new Set(wanted)].join(", or ")
   }`;
 }
 
-/**
- * For each keyword, the text that completes the error message "the value must ...". `%` stands for the keyword's value.
- */
+/** Completes the error message "the value must ..." for each keyword. `%` stands for the keyword's value. */
 const WANTED: Readonly<Record<string, string>> = {
   const: "be %",
   minimum: "be at least %",
@@ -113,7 +111,7 @@ const WANTED: Readonly<Record<string, string>> = {
 };
 
 function wantedBy({ keyword, keywordLocation, error }: OutputUnit, lookup: Fields): string {
-  const limit = stepsOf(keywordLocation).reduce((at, step) => {
+  const limit = pointerSteps(keywordLocation, decodeURIComponent).reduce((at, step) => {
     const next = (at as Fields | undefined)?.[step];
     return step === "$ref" && typeof next === "string" ? lookup[next] : next;
   }, lookup["#/$defs/0"]);
@@ -125,11 +123,4 @@ function wantedBy({ keyword, keywordLocation, error }: OutputUnit, lookup: Field
     return `match ${`${limit}`.slice(keyword === "format" ? 1 : 0, 200)}`;
   }
   return WANTED[keyword]?.replace("%", () => quoted(limit)) ?? `fit "${keyword}": ${error}`;
-}
-
-/** Splits a URI-encoded JSON Pointer (RFC 6901) into its unescaped segments. */
-function stepsOf(pointer: string): string[] {
-  return pointer.split("/").slice(1).map((step) =>
-    decodeURIComponent(step).replaceAll("~1", "/").replaceAll("~0", "~")
-  );
 }

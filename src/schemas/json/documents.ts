@@ -4,6 +4,7 @@ import { unescape } from "node:querystring";
 import { isFields } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { metaSchema } from "./keywords.ts";
+import { pointerSteps } from "./text.ts";
 
 /** A draft of JSON Schema, identified by its number or, from 2019 on, by its year. */
 export type Draft = 4 | 6 | 7 | 2019 | 2020;
@@ -14,10 +15,7 @@ export interface Place {
   /** The base URI for relative references in this schema. */
   readonly base: string;
   readonly draft: Draft;
-  /**
-   * The dynamic scope: the URIs of the resources with dynamic anchors that were entered to reach this schema, outermost
-   * first.
-   */
+  /** The dynamic scope: the URIs of the enclosing resources that have dynamic anchors, outermost first. */
   readonly scope: readonly string[];
 }
 
@@ -101,9 +99,8 @@ export class Documents {
   /** Follows a JSON Pointer (RFC 6901). */
   #follow(pointer: string, document: Place): Place | undefined {
     let place = document;
-    for (const step of pointer.split("/").slice(1)) {
+    for (const name of pointerSteps(pointer)) {
       const { schema } = place;
-      const name = step.replaceAll("~1", "/").replaceAll("~0", "~");
       if (typeof schema !== "object" || schema === null || !Object.hasOwn(schema, name)) return undefined;
       place = this.placeOf((schema as Record<string, unknown>)[name], place);
     }

@@ -4,7 +4,6 @@ import { checkNesting, parseExact } from "../../core/text/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
 import { placeOfError } from "../../core/text/json_syntax.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
-import { decodeText } from "../json_output.ts";
 import { type Schema, SchemaError } from "../schema.ts";
 import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compare/compare.ts";
@@ -25,10 +24,7 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   let check: Check | undefined;
   let limits: readonly bigint[] | undefined;
 
-  /**
-   * Returns the validation error, or null if the data match the schema. Throws {@link SchemaError} when the data are
-   * not JSON.
-   */
+  /** Returns the validation error of the data, or null. Throws {@link SchemaError} if the data are not JSON. */
   function problemOf(json: string): string | null {
     const value = parseJson(json, "the data");
     const standIns = standInsFor(json, limits ??= [text, ...references.values()].flatMap(largeNumbersIn));
@@ -49,7 +45,6 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
     },
     withTags: (edit) => editTags(schema.canonical, edit),
     incompatibilitiesWith: (writer) => findIncompatibilities(writer.model, definitions),
-    decode: (data) => decodeText(schema, data),
     writeJson(data, output) {
       const json = textOf(data.readView(data.remaining)) ?? output.path.fail("the data is not UTF-8");
       const problem = problemOf(json);

@@ -5,20 +5,8 @@ import type { Draft } from "./documents.ts";
 /** The data types that have keywords of their own. */
 export type Group = "string" | "number" | "object" | "array";
 
-export type Form =
-  | "count"
-  | "number"
-  | "flag"
-  | "text"
-  | "pattern"
-  | "names"
-  | "list"
-  | "anything"
-  | "schema"
-  | "schemas"
-  | "schemasByName"
-  | "schemasByPattern"
-  | "namesByName";
+type PlainForm = "count" | "number" | "flag" | "text" | "pattern" | "names" | "list" | "anything";
+export type Form = PlainForm | "schema" | "schemas" | "schemasByName" | "schemasByPattern" | "namesByName";
 
 export interface Keyword {
   readonly form: Form;

@@ -1,7 +1,4 @@
-/**
- * Works around a limit of the validator: it compares numbers as doubles, and from 2^53 on, different integers can be
- * the same double.
- */
+/** Works around a limit of the validator: it compares doubles, which cannot tell integers above 2^53 apart. */
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.][\d.eE+-]*/g;
 

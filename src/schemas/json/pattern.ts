@@ -2,10 +2,7 @@
 
 import { RE2JS } from "re2js";
 
-/**
- * Rewrites a pattern so that JavaScript accepts it with the `u` flag, which JSON Schema requires. Returns null if
- * JavaScript still rejects it.
- */
+/** Rewrites a pattern for JavaScript's `u` flag, which JSON Schema requires. Returns null if that is impossible. */
 export function unicodeSource(pattern: string): string | null {
   // Rewrites escaped punctuation as hex escapes. Other languages allow a backslash before any punctuation, but
   // JavaScript's `u` mode does not.
@@ -17,10 +14,7 @@ export function unicodeSource(pattern: string): string | null {
   return attempt(() => new RegExp(source, "u")) === null ? null : source;
 }
 
-/**
- * Returns a function that tests a text against the pattern, or null for an invalid pattern. RE2 handles the syntax of
- * Java and Go, such as `(?i)`.
- */
+/** Returns a matcher for a pattern, or null if it is invalid. RE2 handles Java and Go syntax, such as `(?i)`. */
 export function finderOf(pattern: string): ((text: string) => boolean) | null {
   const source = unicodeSource(pattern);
   const foreign = source === null ? attempt(() => RE2JS.compile(pattern)) : null;

@@ -7,8 +7,6 @@ import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts"
 import { compareTexts } from "../../core/collections/lists.ts";
 import { editObject, type EditTags, type EntityName } from "../tags.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** Calls `edit` for each record and field of a schema, and returns the resulting canonical text. */
 export function editTags(canonical: string, edit: EditTags): string {
   const schema = parseExact(canonical);
@@ -64,5 +62,5 @@ function kindOf(schema: unknown): string {
 }
 
 function entriesOf(fields: unknown): [string, unknown][] {
-  return isFields(fields) ? Object.entries(fields as Fields) : [];
+  return isFields(fields) ? Object.entries(fields) : [];
 }

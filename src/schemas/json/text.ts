@@ -2,12 +2,7 @@
 
 import { endOfString, isFields, printExact } from "../../core/text/exact_json.ts";
 
-const MAX_QUOTED = 100;
-
-/**
- * Removes the white space from JSON and keeps the order of keys. JSON.parse is not used, because it would move keys
- * such as `200` to the front.
- */
+/** Removes white space from JSON. It avoids JSON.parse, which would move keys such as `200` to the front. */
 export function compactJson(text: string): string {
   if (!/[\s\\]/.test(text)) return text;
   let compact = "";
@@ -21,18 +16,26 @@ export function compactJson(text: string): string {
   }
 }
 
-/** Serializes a value as JSON, with the fields of each object sorted by name. */
-export function sortedJson(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(sortedJson).join(",")}]`;
-  if (!isFields(value)) return printExact(value);
-  const fields = Object.keys(value).sort().map((name) =>
-    `${JSON.stringify(name)}:${sortedJson(value[name])}`
-  );
-  return `{${fields.join(",")}}`;
+/** Serializes a value as JSON. `printLeaf` formats everything that is not an array or an object. */
+export function printTree(value: unknown, isSorted: boolean, printLeaf: (leaf: unknown) => string): string {
+  const print = (one: unknown) => printTree(one, isSorted, printLeaf);
+  if (Array.isArray(value)) return `[${value.map(print).join(",")}]`;
+  if (!isFields(value)) return printLeaf(value);
+  const names = isSorted ? Object.keys(value).sort() : Object.keys(value);
+  return `{${names.map((name) => `${JSON.stringify(name)}:${print(value[name])}`).join(",")}}`;
 }
 
+/** Serializes a value as JSON, with the fields of each object sorted by name. */
+export const sortedJson = (value: unknown): string => printTree(value, true, printExact);
+
 /** Formats a value as JSON for an error message, truncated if it is long. */
-export function quoted(value: unknown): string {
-  const text = printExact(value);
-  return text.length <= MAX_QUOTED ? text : `${text.slice(0, MAX_QUOTED)}...`;
+export const quoted = (value: unknown): string => shortened(printExact(value), 100);
+
+export function shortened(text: string, maxLength: number): string {
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength)}...`;
+}
+
+/** Splits a JSON Pointer (RFC 6901) into its unescaped segments. */
+export function pointerSteps(pointer: string, decode = (step: string) => step): string[] {
+  return pointer.split("/").slice(1).map((step) => decode(step).replaceAll("~1", "/").replaceAll("~0", "~"));
 }

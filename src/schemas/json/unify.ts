@@ -81,10 +81,7 @@ class Unifier {
     return Object.keys(unified).length === 0 || unified;
   }
 
-  /**
-   * Resolves a reference and returns the index of its target in `definitions`. Follows schemas that are only another
-   * reference.
-   */
+  /** Follows a chain of references, and returns the index of its final target in `definitions`. */
   #refer(reference: unknown, from: Place, { path, isDynamic }: { path: string; isDynamic: boolean }): number {
     let [next, place] = [reference, from];
     for (let hops = 0; hops < MAX_HOPS; hops++) {

@@ -1,7 +1,4 @@
-/**
- * Built-in .proto files, which a schema can import without registering a reference: Google's well-known types and
- * Confluent's types.
- */
+/** Google's and Confluent's .proto files, which a schema can import without registering a reference. */
 
 import type { DescFile } from "@bufbuild/protobuf";
 import * as wellKnown from "@bufbuild/protobuf/wkt";

@@ -7,10 +7,7 @@ import { SchemaError } from "../schema.ts";
 /** The field numbers that Protobuf reserves for its own implementation. */
 const OWN_NUMBERS = { start: 19_000, end: 20_000 };
 
-/**
- * Validates the enums and messages of a file. Throws {@link SchemaError} for a violation, such as a duplicate or
- * reserved name or number.
- */
+/** Throws {@link SchemaError} for an invalid enum or message, such as one with a duplicate or reserved number. */
 export function checkFile(file: FileDescriptorProto): void {
   const isOpen = file.syntax === "proto3";
   for (const type of file.enumType) checkEnum(type, isOpen);
@@ -20,9 +17,8 @@ export function checkFile(file: FileDescriptorProto): void {
 function checkMessage(message: DescriptorProto, isOpen: boolean): void {
   const { field: fields, oneofDecl, reservedRange, extensionRange } = message;
   const ranges = [...reservedRange, ...extensionRange, OWN_NUMBERS];
-  checkMembers(message, [...fields, ...oneofDecl], {
-    isReserved: (number) => ranges.some(({ start, end }) => number >= start && number < end),
-  });
+  const isReserved = (number: number) => ranges.some(({ start, end }) => number >= start && number < end);
+  checkMembers(message, [...fields, ...oneofDecl], { isReserved, hasAliases: false });
   for (const type of message.enumType) checkEnum(type, isOpen);
   for (const nested of message.nestedType) checkMessage(nested, isOpen);
 }
@@ -44,10 +40,7 @@ function checkEnum(type: EnumDescriptorProto, isOpen: boolean): void {
 function checkMembers(
   { name: where, reservedName }: DescriptorProto | EnumDescriptorProto,
   members: readonly { readonly name: string; readonly number?: number }[],
-  { isReserved, hasAliases }: {
-    isReserved(number: number): boolean;
-    readonly hasAliases?: boolean | undefined;
-  },
+  { isReserved, hasAliases }: { isReserved(number: number): boolean; hasAliases: boolean | undefined },
 ): void {
   const seen = new Set<string | number>();
   for (const { name, number } of members) {

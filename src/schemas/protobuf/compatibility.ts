@@ -51,9 +51,7 @@ export function incompatibilities(reader: DescFile, writer: DescFile): readonly 
 class Comparison {
   readonly #reader: DescFile;
   readonly #writer: DescFile;
-  /**
-   * Imported messages that were already compared. This prevents endless recursion when messages refer to each other.
-   */
+  /** Imported messages that were already compared. This ends the recursion of messages that refer to each other. */
   readonly #compared = new Map<DescMessage, DescMessage>();
   readonly found: Incompatibility[] = [];
 
@@ -89,10 +87,7 @@ class Comparison {
     this.#messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
-  /**
-   * Checks changes to oneofs. A reader keeps only one field of a oneof, so the writer must not be able to set two of
-   * those fields together.
-   */
+  /** Checks that the writer cannot set two fields of one of the reader's oneofs, because the reader keeps only one. */
   #oneofs(path: string, reader: DescMessage, writer: DescMessage): void {
     const writers = byNumber(writer);
     for (const oneof of reader.oneofs) {

@@ -67,13 +67,8 @@ function fieldOf(declared: DescField, part: Partial<Field> = {}): Field {
     fieldOf(declared, { number: 2, fieldKind: declared.mapKind }),
   ]);
   const { presence, jsonName, utf8Validation: isStrictText } = declared;
-  const written = {
-    jsonName,
-    label: `,${JSON.stringify(jsonName)}:`,
-    read,
-    wireType: wireTypeOf(read),
-    entry,
-  };
+  const label = `,${JSON.stringify(jsonName)}:`;
+  const written = { jsonName, label, read, wireType: wireTypeOf(read), entry };
   return { number, oneof, message, enum: symbols, fieldKind, presence, scalar, isStrictText, ...written };
 }
 
@@ -91,10 +86,7 @@ function formOf(type: DescMessage): "any" | "library" | "wrapper" | "fields" {
 
 const layouts = new WeakMap<DescMessage, Layout & { readonly form: ReturnType<typeof formOf> }>();
 
-/**
- * The state of the record that is being decoded. It is reused, because creating a reader for each record would cost
- * more than decoding the record.
- */
+/** The decoding state is reused between records, because creating a reader costs more than decoding a record. */
 let bytes: Uint8Array = new Uint8Array(0);
 let reader = new BinaryReader(bytes);
 let output: JsonOutput;
@@ -192,10 +184,7 @@ function writeFields(fields: readonly Field[], found: readonly (Ranges | undefin
   enclose(start, "{}");
 }
 
-/**
- * Puts brackets around the members written since `start`. Each member begins with a comma; the opening bracket replaces
- * the first comma.
- */
+/** Puts brackets around the members written since `start`. The opening bracket replaces the first comma. */
 function enclose(start: number, brackets: "{}" | "[]"): void {
   if (output.position === start) return output.json(brackets);
   output.buffer[start] = brackets.charCodeAt(0);
@@ -242,10 +231,7 @@ function writeMap(entry: Layout, ranges: Ranges = []): void {
   enclose(start, "{}");
 }
 
-/**
- * Writes one value as JSON. If a scalar occurs more than once, the last occurrence wins; if it is absent, its zero
- * value is written.
- */
+/** Writes one value as JSON: the last occurrence of a repeated scalar, or the zero value of a missing one. */
 function writeValue(
   { message, scalar, enum: symbols, read, isStrictText }: Field,
   ranges: Ranges = [],
@@ -266,10 +252,7 @@ function writeValue(
   } else output.json(`"${value}"`);
 }
 
-/**
- * Writes a `google.protobuf.Any` as JSON. If the schema does not import the contained type, the value is written as
- * base64.
- */
+/** Writes a `google.protobuf.Any` as JSON. Its value is written as base64 if the schema does not import its type. */
 function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   const url = decodeUtf8(bytes, name.from, name.to);
   if (url === "" && from === to) return output.json("{}");

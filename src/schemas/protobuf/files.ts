@@ -21,26 +21,17 @@ import { printFile } from "./text/print.ts";
 
 /** The file name given to the main schema, which has no import path. */
 const MAIN = "default";
-/**
- * Detects a schema that is sent as a base64 descriptor. The text of a .proto file never matches, because it always
- * contains non-base64 characters.
- */
+/** Matches a schema that is sent as a base64 descriptor. The text of a .proto file always has other characters. */
 const BASE64 = /^[A-Za-z\d+/]{4}[A-Za-z\d+/\s]*(?:=+\s*)?$/;
 
 export interface LinkedFile {
   readonly canonical: string;
-  /**
-   * The linked descriptor. Its `proto` has fully qualified type names, and holds each option both as text and in
-   * interpreted form.
-   */
+  /** The linked descriptor. Its type names are fully qualified, and its options are both text and interpreted. */
   readonly descriptor: DescFile;
   readonly flaw: string | null;
 }
 
-/**
- * Parses a schema and all its imports. The schema is either text or a base64-encoded descriptor. Throws
- * {@link SchemaError}.
- */
+/** Parses a schema (text or a base64 descriptor) and all its imports. Throws {@link SchemaError}. */
 export function linkFile(text: string, references: ReadonlyMap<string, string>): LinkedFile {
   return new Files(references).link(MAIN, text);
 }

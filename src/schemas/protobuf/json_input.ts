@@ -1,6 +1,4 @@
-/**
- * Prepares JSON for the Protobuf library's `fromJson`, which would otherwise round some values and accept invalid ones.
- */
+/** Prepares JSON for the Protobuf library's `fromJson`, which would round some values and accept invalid ones. */
 
 import type { DescExtension, DescField, DescMessage, JsonValue, Registry } from "@bufbuild/protobuf";
 import { ScalarType } from "@bufbuild/protobuf";

@@ -1,6 +1,6 @@
 /** Resolves the names of types in a schema (Protobuf's language specification, "Type names"). */
 
-import { isFieldSet } from "@bufbuild/protobuf";
+import { type DescFile, isFieldSet } from "@bufbuild/protobuf";
 import { nestedTypes, protoCamelCase } from "@bufbuild/protobuf/reflect";
 import {
   type DescriptorProto,
@@ -10,7 +10,6 @@ import {
   FieldDescriptorProtoSchema,
   type FileDescriptorProto,
 } from "@bufbuild/protobuf/wkt";
-import type { DescFile } from "@bufbuild/protobuf";
 
 import { SchemaError } from "../schema.ts";
 

@@ -1,14 +1,10 @@
-/**
- * Implements the `Schema` interface for Protobuf. A schema is the text of a .proto file, or the base64 of a
- * FileDescriptorProto.
- */
+/** Implements `Schema` for Protobuf. The input is the text of a .proto file, or a base64 FileDescriptorProto. */
 
 import { type DescFile, type Registry, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 
 import { toBase64 } from "../../core/bytes/base64.ts";
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
-import { decodeText } from "../json_output.ts";
 import type { Schema } from "../schema.ts";
 import { incompatibilities } from "./compatibility.ts";
 import { encodeData, findMessage, readType } from "./data.ts";
@@ -23,7 +19,7 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
   const { canonical, descriptor: file, flaw } = linkFile(text, references);
   let types: Registry | undefined;
   const allTypes = () => types ??= typesOf(file);
-  const schema: Schema<DescFile> = {
+  return {
     type: "PROTOBUF",
     model: file,
     canonical,
@@ -42,7 +38,6 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     withTags: (edit) => editTags(canonical, edit),
     recordNameIn: (data) => readType(file, new ByteReader(data)).typeName,
     incompatibilitiesWith: (writer) => incompatibilities(file, writer.model),
-    decode: (data) => decodeText(schema, data),
     writeJson: (data, output) => decodeMessage(readType(file, data), allTypes(), data, output),
     encode: (json) => encodeData(findMessage(file), allTypes(), json),
     encoderOf(message) {
@@ -50,5 +45,4 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
       return (json) => encodeData(type, allTypes(), json);
     },
   };
-  return schema;
 }

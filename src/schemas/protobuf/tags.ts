@@ -9,10 +9,7 @@ import { parseFile } from "./text/parser.ts";
 import { printFile } from "./text/print.ts";
 import { escapeString, unescapeString } from "./text/tokens.ts";
 
-/**
- * Calls `edit` for each message and field of a schema, and returns the resulting canonical text. Paths do not include
- * the package.
- */
+/** Calls `edit` for each message and field, with paths that omit the package. Returns the new canonical text. */
 export function editTags(canonical: string, edit: EditTags): string {
   const file = parseFile(canonical);
   for (const message of file.messageType) visit(message, "", edit);
@@ -60,10 +57,7 @@ function editElement(
   );
 }
 
-/**
- * Splits a message-valued option in canonical layout into its top-level fields. Nested fields are recognized by their
- * deeper indentation.
- */
+/** Splits a message-valued option into its top-level fields. Nested fields are recognized by their indentation. */
 function fieldsIn(message: string): string[] {
   const lines = message.slice(2, -1).replace(/\n$/, "").replace(/^ {2}/gm, "");
   return lines === "" ? [] : lines.split(/,\n(?=[^\s\]}])/);

@@ -93,10 +93,7 @@ function integerCopier(type: PrimitiveType): Copy {
   };
 }
 
-/**
- * Returns the decoder for a bytes or fixed type. Without a logical type, each byte becomes one character, as in Avro's
- * JSON encoding.
- */
+/** Returns the decoder for bytes or fixed. Plain bytes become one character each, as in Avro's JSON encoding. */
 function bytesCopier(type: PrimitiveType | FixedType): Copy {
   const readable = readableBytes(type);
   return (reader, output) => {
@@ -134,10 +131,7 @@ function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
   };
 }
 
-/**
- * Returns the decoder for a record. The field decoders are created on first use, because a field may refer to the
- * record itself.
- */
+/** Returns the decoder for a record. Its field decoders are created lazily, because a record can be recursive. */
 function recordCopier(type: RecordType): Copy {
   let fields:
     | readonly { readonly name: string; readonly label: string; readonly copy: Copy }[]

@@ -20,10 +20,7 @@ export interface Readable<Stored> {
 }
 
 const DAY_MS = 86_400_000;
-/**
- * The maximum number of digits of a decimal. Without a limit, a value with a corrupt length could take minutes to
- * print.
- */
+/** The maximum number of digits of a decimal. A huge decimal would take minutes to print. */
 const MAX_DIGITS = 1000;
 
 /** Returns the converter for an int or long with a date or time logical type; null for a plain number. */
@@ -150,10 +147,7 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
   };
 }
 
-/**
- * Parses a decimal number into its unscaled integer. Returns null if the text is invalid or has too many decimal
- * places.
- */
+/** Parses a decimal into its unscaled integer. Returns null if it is invalid or has too many decimal places. */
 function unscaledOf(text: string, scale: number): bigint | null {
   const parts = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,4}))?$/.exec(text);
   if (parts === null || text.length > 2 * MAX_DIGITS) return null;

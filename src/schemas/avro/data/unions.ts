@@ -26,9 +26,7 @@ export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
   return union.branches.flatMap((branch, index) => mayBe(branch, value) ? [{ index, value }] : []);
 }
 
-/**
- * Guesses the intended branch of a value that matches no branch, so that the error message can name the invalid field.
- */
+/** Guesses the branch of a value that matches none, so that the error message can name the invalid field. */
 export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
   if (!isFields(value)) return undefined;
   const names = Object.keys(value);
@@ -61,10 +59,7 @@ export function isAlwaysPlain(union: UnionType, index: number): boolean {
   return !isShared(branch) || union.branches.filter(isShared).length === 1;
 }
 
-/**
- * Chooses the union branch for a field's default value. A default does not name its branch, so the first matching
- * branch is used.
- */
+/** Chooses the first union branch that matches a default value, because a default does not name its branch. */
 export function defaultChoice(union: UnionType, value: unknown): Choice {
   return { index: union.branches.findIndex((branch) => isValidDefault(branch, value)), value };
 }

@@ -10,14 +10,18 @@ export function compareCombined(writer: Combined, reader: Combined, compare: Com
   if (!isSameOrWider(writer, reader)) return finding("COMBINED_TYPE_CHANGED");
   const [before, after] = [writer.parts, reader.parts];
   const pairs = pairUp(before, after, (part, other) => compare(part, other).length === 0);
+  const isExtended = before.length < after.length && reader.criterion === "allOf";
+  const isNarrowed = before.length > after.length && writer.criterion !== "allOf";
+  const counted = isExtended
+    ? finding("PRODUCT_TYPE_EXTENDED")
+    : isNarrowed
+    ? finding("SUM_TYPE_NARROWED")
+    : NOTHING;
+  if (pairs === Math.min(before.length, after.length)) return counted;
   return [
-    ...before.length < after.length && reader.criterion === "allOf"
-      ? finding("PRODUCT_TYPE_EXTENDED")
-      : NOTHING,
-    ...before.length > after.length && writer.criterion !== "allOf" ? finding("SUM_TYPE_NARROWED") : NOTHING,
-    ...pairs < Math.min(before.length, after.length)
-      ? [...finding("COMBINED_TYPE_SUBSCHEMAS_CHANGED"), ...compareInOrder(writer, reader, compare)]
-      : NOTHING,
+    ...counted,
+    ...finding("COMBINED_TYPE_SUBSCHEMAS_CHANGED"),
+    ...compareInOrder(writer, reader, compare),
   ];
 }
 

@@ -1,7 +1,4 @@
-/**
- * Checks whether one JSON Schema can read data written with another, by the rules that Confluent documents for its
- * registry.
- */
+/** Checks whether one JSON Schema can read data written with another, by Confluent's documented rules. */
 
 import type { Incompatibility } from "../../schema.ts";
 import type { Definitions, Subschema } from "../unify.ts";
@@ -34,10 +31,7 @@ class Comparison {
   readonly #reader: Shapes;
   /** The comparison in the opposite direction, for `not`. */
   #opposite: Comparison | null;
-  /**
-   * Caches the findings for each pair. The entry is empty while the pair is being compared, because schemas can be
-   * recursive.
-   */
+  /** Caches the findings for each pair. A pair that is still being compared has none, which ends recursion. */
   #known = new Pairs<Findings>();
   readonly #later = new Pairs<Later>();
   readonly #putOff: Later[] = [];

@@ -1,7 +1,4 @@
-/**
- * The incompatibilities found when comparing two JSON Schemas, and helpers that report them under Confluent's rule
- * names.
- */
+/** The incompatibilities between two JSON Schemas, and helpers that report them under Confluent's rule names. */
 
 import type { Fields, Subschema } from "../unify.ts";
 

@@ -21,7 +21,8 @@ export function compareMembers(
 ): Findings {
   const names = new Set([...writer.named.keys(), ...reader.named.keys()]);
   return Array.from(names).flatMap((name) => {
-    const [before, after] = [memberOf(writer, name), memberOf(reader, name)];
+    const before = writer.named.get(name) ?? writer.other(name);
+    const after = reader.named.get(name) ?? reader.other(name);
     const found = compare(before, after);
     const isKept = writer.named.has(name) && reader.named.has(name);
     if (isKept || found.length === 0) return below(name, found);
@@ -29,20 +30,10 @@ export function compareMembers(
     // The side that does not name this member has a fallback for it: allow anything, allow nothing, or a certain
     // schema.
     const inItsPlace = isAdded ? before : after;
-    return below(
-      name,
-      typeof inItsPlace === "boolean"
-        ? finding(`${noun}_${isAdded ? "ADDED_TO_OPEN" : "REMOVED_FROM_CLOSED"}_CONTENT_MODEL`)
-        : [
-          ...found,
-          ...finding(
-            `${noun}_${isAdded ? "ADDED" : "REMOVED"}_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`,
-          ),
-        ],
-    );
+    if (typeof inItsPlace === "boolean") {
+      return finding(`${noun}_${isAdded ? "ADDED_TO_OPEN" : "REMOVED_FROM_CLOSED"}_CONTENT_MODEL`, name);
+    }
+    const rule = `${noun}_${isAdded ? "ADDED" : "REMOVED"}_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`;
+    return below(name, [...found, ...finding(rule)]);
   });
-}
-
-function memberOf({ named, other }: Members, name: string): Subschema {
-  return named.get(name) ?? other(name);
 }

@@ -62,10 +62,7 @@ function compareNeed(name: string, writer: Properties, reader: Properties): Find
     : finding("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", `properties/${name}`);
 }
 
-/**
- * Compares `dependentRequired` and `dependentSchemas`: the constraints that apply only when an object has a certain
- * property.
- */
+/** Compares `dependentRequired` and `dependentSchemas`, which apply only if an object has a certain property. */
 function compareDependents(writer: Fields, reader: Fields, compare: Compare): Findings {
   const names = entriesOf<Names>(writer, "dependentRequired");
   const schemas = entriesOf<Subschema>(writer, "dependentSchemas");

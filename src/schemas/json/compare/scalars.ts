@@ -30,10 +30,7 @@ function compareMultiples(before: number | undefined, after: number | undefined)
   return finding(isMultiple(after, before) ? "MULTIPLE_OF_EXPANDED" : "MULTIPLE_OF_CHANGED", "multipleOf");
 }
 
-/**
- * Whether a number is a multiple of another. The check has a tolerance, because numbers such as 0.1 and their quotients
- * are inexact.
- */
+/** Whether `number` is a multiple of `of`, with a tolerance, because floats such as 0.1 are inexact. */
 function isMultiple(number: number, of: number): boolean {
   const times = number / of;
   return Math.abs(times - Math.round(times)) <= 1e-9 * Math.max(1, Math.abs(times) * 1e-6);

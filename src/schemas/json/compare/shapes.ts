@@ -3,7 +3,7 @@
  * with several kinds of constraint becomes an `allOf`, and a list of types becomes an `anyOf`.
  */
 
-import { KEYWORDS, TYPES } from "../keywords.ts";
+import { type Group, KEYWORDS, TYPES } from "../keywords.ts";
 import { sortedJson } from "../text.ts";
 import type { Definitions, Fields, Subschema } from "../unify.ts";
 
@@ -11,10 +11,7 @@ export type Criterion = "allOf" | "anyOf" | "oneOf";
 
 export type Shape =
   | { readonly kind: "any" | "none" | "boolean" | "null" | "conditional" }
-  | {
-    readonly kind: "string" | "number" | "object" | "array";
-    readonly keywords: Fields;
-  }
+  | { readonly kind: Group; readonly keywords: Fields }
   | { readonly kind: "enum"; readonly keyword: "enum" | "const"; readonly values: ReadonlySet<string> }
   | { readonly kind: "not"; readonly schema: Subschema }
   | { readonly kind: "combined"; readonly criterion: Criterion; readonly parts: readonly Subschema[] };
@@ -38,11 +35,8 @@ export class Shapes {
     const known = this.#known.get(schema);
     if (known !== undefined) return known;
     const parts = partsOf(schema);
-    const shape = parts.length > 1
-      ? combined("allOf", parts)
-      : parts.length === 1
-      ? this.#single(parts[0]!)
-      : ANY;
+    if (parts.length === 0) return ANY;
+    const shape = parts.length > 1 ? combined("allOf", parts) : this.#single(parts[0]!);
     this.#known.set(schema, shape);
     return shape;
   }

@@ -52,24 +52,17 @@ export function parseField(tokens: Tokens, place: FieldPlace): void {
   place.fields.push(field);
 }
 
-function parseLabel(
-  tokens: Tokens,
-  field: FieldDescriptorProto,
-  { oneofIndex, syntax }: FieldPlace,
-): boolean {
+function parseLabel(tokens: Tokens, field: FieldDescriptorProto, place: FieldPlace): boolean {
   field.label = Label.OPTIONAL;
-  if (oneofIndex !== undefined) return false;
+  if (place.oneofIndex !== undefined) return false;
   if (tokens.accept("repeated")) field.label = Label.REPEATED;
-  else if (syntax !== "proto3" && tokens.accept("required")) field.label = Label.REQUIRED;
+  else if (place.syntax !== "proto3" && tokens.accept("required")) field.label = Label.REQUIRED;
   else if (!tokens.accept("optional")) return false;
-  else if (syntax === "proto3") field.proto3Optional = true;
+  else if (place.syntax === "proto3") field.proto3Optional = true;
   return true;
 }
 
-/**
- * Sets the type of a field. A named type is assumed to be a message for now; whether it is an enum is known only after
- * all declarations are parsed.
- */
+/** Sets the type of a field. A named type counts as a message until name resolution finds that it is an enum. */
 function setType(field: FieldDescriptorProto, name: string): void {
   const scalar = SCALARS.get(name);
   field.type = scalar ?? Type.MESSAGE;
@@ -95,9 +88,8 @@ function parseNumberAndOptions(tokens: Tokens, field: FieldDescriptorProto): voi
     if (first!.namePart === "json_name") field.jsonName = unescapeString(text);
     else if (first!.namePart !== "default") return true;
     // A descriptor stores the default value of a bytes field in escaped form.
-    else {field.defaultValue = field.type === Type.BYTES
-        ? escapeBytes(unescapeBytes(text))
-        : unescapeString(text);}
+    else if (field.type === Type.BYTES) field.defaultValue = escapeBytes(unescapeBytes(text));
+    else field.defaultValue = unescapeString(text);
     return false;
   });
   setOptions(field, options);
@@ -129,18 +121,14 @@ export function entryName(field: string): string {
   return `${field.replace(/(?:^|_+)([^_]?)/g, (_, first: string) => first.toUpperCase())}Entry`;
 }
 
-function parseGroup(
-  tokens: Tokens,
-  field: FieldDescriptorProto,
-  { fields, messages, group }: FieldPlace,
-): void {
+function parseGroup(tokens: Tokens, field: FieldDescriptorProto, place: FieldPlace): void {
   const name = tokens.take("name", "the name of a group");
   field.name = name.toLowerCase();
   field.type = Type.GROUP;
   field.typeName = name;
   parseNumberAndOptions(tokens, field);
   const message = create(DescriptorProtoSchema, { name });
-  group(message);
-  fields.push(field);
-  messages.push(message);
+  place.group(message);
+  place.fields.push(field);
+  place.messages.push(message);
 }

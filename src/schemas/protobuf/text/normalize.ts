@@ -35,10 +35,7 @@ export function normalize(resolved: FileDescriptorProto): FileDescriptorProto {
   return file;
 }
 
-/**
- * Returns the canonical text of a schema without its custom options (which are extensions) and without the extensions
- * that it declares.
- */
+/** Returns the canonical text of a schema without its custom options and its extension declarations. */
 export function withoutExtensions(canonical: string): string {
   const file = parseFile(canonical);
   for (const { of } of holdersIn(file)) {

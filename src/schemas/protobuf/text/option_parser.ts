@@ -1,7 +1,4 @@
-/**
- * Parses options. Until `options.ts` interprets an option, its value is stored as canonical text in `identifierValue`,
- * whatever its type.
- */
+/** Parses options. Each value stays canonical text in `identifierValue` until `options.ts` interprets it. */
 
 import { create, createRegistry, type Message } from "@bufbuild/protobuf";
 import { file_google_protobuf_descriptor } from "@bufbuild/protobuf/wkt";
@@ -48,10 +45,7 @@ export function parseOptions(tokens: Tokens): WrittenOption[] {
   return options;
 }
 
-/**
- * Replaces the options of an element. If the list is empty, the options message is removed, but a map entry stays
- * marked as a map entry.
- */
+/** Replaces the options of an element. The mark of a map entry is kept. */
 export function setOptions(
   element: Message & { options?: Message | undefined },
   uninterpretedOption: readonly WrittenOption[],

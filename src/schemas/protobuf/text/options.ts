@@ -28,10 +28,7 @@ interface Holder {
   readonly of: Message & { options?: Options | undefined } & Partial<Pick<DescriptorProto, "extension">>;
 }
 
-/**
- * Interprets the textual options of a schema and sets the matching descriptor fields. Skips undeclared options. The
- * textual form is kept as well.
- */
+/** Sets the descriptor fields for a schema's textual options, and keeps their text. Skips undeclared options. */
 export function interpretOptions(file: FileDescriptorProto, registry: Registry): void {
   for (const { scope, of: { options } } of holdersIn(file)) {
     if (options === undefined) continue;

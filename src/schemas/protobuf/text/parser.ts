@@ -1,7 +1,4 @@
-/**
- * Parses a .proto file: proto2, proto3 and editions. Names of types are not resolved yet, and values of options not
- * interpreted.
- */
+/** Parses a .proto file (proto2, proto3 or editions), without resolving type names or interpreting options. */
 
 import { create } from "@bufbuild/protobuf";
 import {
@@ -76,10 +73,7 @@ class Parser {
     return statement;
   }
 
-  /**
-   * Parses statements until `isEnd` returns true, and returns the `option` statements. Calls `parse` for every other
-   * statement.
-   */
+  /** Parses statements until `isEnd`, and returns the `option` statements. Calls `parse` for all other statements. */
   #statements(isEnd: () => boolean, parse: () => void): WrittenOption[] {
     const options: WrittenOption[] = [];
     while (!isEnd()) {
@@ -95,10 +89,7 @@ class Parser {
     return this.#statements(() => this.#tokens.accept("}"), parse);
   }
 
-  /**
-   * Parses a message, an enum or extensions; these can occur in both files and messages. Returns false if the next
-   * token starts none of them.
-   */
+  /** Parses a message, an enum or an `extend` block. Returns false if the next token starts none of them. */
   #declaration(scope: Place & { types: DescriptorProto[]; enums: EnumDescriptorProto[] }, depth: number) {
     const tokens = this.#tokens;
     const visibility = tokens.visibility();
@@ -173,20 +164,14 @@ class Parser {
     message.extensionRange.push(...ranges);
   }
 
-  /**
-   * Parses ranges such as `1, 4 to 9, 20 to max`. Both ends are inclusive. `limit` is the exclusive upper bound of the
-   * numbers.
-   */
+  /** Parses inclusive ranges such as `1, 4 to 9, 20 to max`. All numbers must be below `limit`. */
   #ranges(limit: number): { readonly start: number; readonly end: number }[] {
     const tokens = this.#tokens;
     const ranges: { start: number; end: number }[] = [];
     do {
       const start = tokens.integer("a number");
-      const end = !tokens.accept("to")
-        ? start
-        : tokens.accept("max")
-        ? limit - 1
-        : tokens.integer('a number or "max"');
+      let end = start;
+      if (tokens.accept("to")) end = tokens.accept("max") ? limit - 1 : tokens.integer('a number or "max"');
       if (end < start || end >= limit) tokens.fail(`a range below ${limit} before it`);
       ranges.push({ start, end });
     } while (tokens.accept(","));

@@ -1,7 +1,4 @@
-/**
- * Prints a Protobuf schema exactly as Confluent's registry does: without comments, and with the same element order and
- * white space.
- */
+/** Prints a Protobuf schema exactly as Confluent's registry does: same order, same white space, no comments. */
 
 import { isFieldSet } from "@bufbuild/protobuf";
 import { protoCamelCase } from "@bufbuild/protobuf/reflect";
@@ -149,10 +146,7 @@ function inlineMessages(
   return new Map(inline.map((message) => [message.name, message]));
 }
 
-/**
- * Whether a field is in a oneof that appears in the text. The compiler also adds a synthetic oneof for each `optional`
- * proto3 field.
- */
+/** Whether a field is in a declared oneof, and not in the synthetic oneof of an `optional` proto3 field. */
 function isInOneof(field: FieldDescriptorProto): boolean {
   return isFieldSet(field, FieldDescriptorProtoSchema.field.oneofIndex) && !field.proto3Optional;
 }
@@ -219,12 +213,8 @@ function fieldOptions(field: FieldDescriptorProto): string[] {
   const { name, type, jsonName, defaultValue } = field;
   const options = optionTexts(field);
   if (isFieldSet(field, FieldDescriptorProtoSchema.field.defaultValue)) {
-    const text = type === Type.STRING
-      ? `"${escapeString(defaultValue)}"`
-      : type === Type.BYTES
-      ? `"${defaultValue}"`
-      : defaultValue;
-    options.push(`default = ${text}`);
+    const text = type === Type.STRING ? escapeString(defaultValue) : defaultValue;
+    options.push(type === Type.STRING || type === Type.BYTES ? `default = "${text}"` : `default = ${text}`);
   }
   if (jsonName !== "" && jsonName !== protoCamelCase(name)) {
     options.push(`json_name = "${escapeString(jsonName)}"`);

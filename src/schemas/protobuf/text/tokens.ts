@@ -49,10 +49,7 @@ export class Tokens {
     return isIt;
   }
 
-  /**
-   * Consumes the keyword `export` or `local` before a declaration (edition 2024). Elsewhere, these words are ordinary
-   * names.
-   */
+  /** Consumes `export` or `local` before a declaration (edition 2024). Elsewhere, these words are ordinary names. */
   visibility(): SymbolVisibility {
     DECLARATION.lastIndex = this.#at;
     if (!(this.isNext("export") || this.isNext("local")) || !DECLARATION.test(this.#text)) {
@@ -67,9 +64,7 @@ export class Tokens {
     if (!this.accept(text)) this.fail(`"${text}"`);
   }
 
-  /**
-   * Consumes the next token, which must be of type `kind`. `wanted` describes the expected token in the error message.
-   */
+  /** Consumes the next token, which must be of type `kind`. `wanted` describes it in the error message. */
   take(kind: Token["kind"], wanted: string): string {
     const { text } = this.#next;
     if (this.#next.kind !== kind) this.fail(wanted);

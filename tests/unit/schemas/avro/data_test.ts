@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { decodeText } from "../../../../src/schemas/json_output.ts";
 import { parseAvro } from "../../../../src/schemas/avro/avro.ts";
 import { SchemaError } from "../../../../src/schemas/schema.ts";
 
@@ -81,7 +82,7 @@ Deno.test("values have the bytes of the specification, and are read as people wr
     const parsed = schema(text);
     const data = parsed.encode(json);
     assert.equal(hex(data), bytes, `${json} as ${text}`);
-    assert.equal(parsed.decode(data), again, `${json} as ${text}`);
+    assert.equal(decodeText(parsed, data), again, `${json} as ${text}`);
     assert.deepEqual(parsed.encode(again), data, `${again} as ${text}`);
   }
 });
@@ -161,7 +162,7 @@ Deno.test("damaged data is refused, whatever its lengths say", () => {
     ] as const
   ) {
     assert.throws(
-      () => schema(text).decode(bytes(data)),
+      () => decodeText(schema(text), bytes(data)),
       (error) => error instanceof SchemaError && reason.test(error.message),
       `${data.slice(0, 40)} as ${text}`,
     );
@@ -183,12 +184,12 @@ Deno.test("any bytes give a value that has the same meaning when it is written a
     fc.property(fc.constantFrom(...schemas), fc.uint8Array({ maxLength: 60 }), (parsed, data) => {
       let json: string;
       try {
-        json = parsed.decode(data);
+        json = decodeText(parsed, data);
       } catch (error) {
         assert.ok(error instanceof SchemaError, String(error));
         return;
       }
-      assert.equal(parsed.decode(parsed.encode(json)), json);
+      assert.equal(decodeText(parsed, parsed.encode(json)), json);
     }),
     { numRuns: 5000 },
   );

@@ -3,6 +3,7 @@
 import { Ajv2020 } from "ajv/dist/2020.js";
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { decodeText } from "../../../../src/schemas/json_output.ts";
 import { parseJsonSchema } from "../../../../src/schemas/json/json_schema.ts";
 import { SchemaError } from "../../../../src/schemas/schema.ts";
 
@@ -158,9 +159,12 @@ Deno.test("data keeps its digits and loses its white space, both ways", () => {
   const schema = parseJsonSchema(`{"type":"object"}`, NO_REFERENCES);
   const data = schema.encode(`{ "amount" : 10.50,\n "id": 12345678901234567890, "1": "\u00e9" }`);
   assert.equal(new TextDecoder().decode(data), `{"amount":10.50,"id":12345678901234567890,"1":"\u00e9"}`);
-  assert.equal(schema.decode(new TextEncoder().encode(`{ "a": 1E5 }`)), `{"a":1E5}`);
-  assert.throws(() => schema.decode(Uint8Array.of(0x22, 0xff, 0x22)), /SchemaError: the data is not UTF-8/);
-  assert.throws(() => schema.decode(new TextEncoder().encode("[]")), /SchemaError: the value is \[\]/);
+  assert.equal(decodeText(schema, new TextEncoder().encode(`{ "a": 1E5 }`)), `{"a":1E5}`);
+  assert.throws(
+    () => decodeText(schema, Uint8Array.of(0x22, 0xff, 0x22)),
+    /SchemaError: the data is not UTF-8/,
+  );
+  assert.throws(() => decodeText(schema, new TextEncoder().encode("[]")), /SchemaError: the value is \[\]/);
 });
 
 Deno.test("every pattern is checked, in the syntax of JavaScript, Java or Go", () => {
@@ -222,7 +226,7 @@ Deno.test("integers that are the same double are told apart by limits, constants
     ] as const
   ) {
     const schema = parseJsonSchema(text, new Map());
-    assert.equal(schema.decode(schema.encode(valid)), valid);
+    assert.equal(decodeText(schema, schema.encode(valid)), valid);
     assert.throws(() => schema.encode(invalid), /must/, invalid);
   }
   assert.throws(

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { createFileRegistry, fromBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { ByteReader } from "../../../../src/core/bytes/byte_reader.ts";
-import { decodeValue, JsonOutput } from "../../../../src/schemas/json_output.ts";
+import { decodeText, decodeValue, JsonOutput } from "../../../../src/schemas/json_output.ts";
 import { builtInFiles } from "../../../../src/schemas/protobuf/built_in.ts";
 import fc from "fast-check";
 import { parseProtobuf } from "../../../../src/schemas/protobuf/protobuf.ts";
@@ -34,25 +34,25 @@ Deno.test("data of confluent-kafka for Python becomes JSON as Protobuf maps it, 
   const stored = parseProtobuf(sent.canonical, new Map());
   assert.equal(stored.canonical, sent.canonical);
   for (const schema of [sent, stored]) {
-    assert.deepEqual(JSON.parse(schema.decode(fromHex(ORDER))), ORDER_JSON);
+    assert.deepEqual(JSON.parse(decodeText(schema, fromHex(ORDER))), ORDER_JSON);
     assert.equal(toHex(schema.encode(JSON.stringify(ORDER_JSON))), ORDER);
     // The path in front counts the entries of maps.
-    assert.equal(schema.decode(fromHex("0400020a01781003")), `{"sku":"x","cents":"3"}`);
-    assert.equal(schema.decode(fromHex("0202")), "{}");
+    assert.equal(decodeText(schema, fromHex("0400020a01781003")), `{"sku":"x","cents":"3"}`);
+    assert.equal(decodeText(schema, fromHex("0202")), "{}");
   }
 });
 
 Deno.test("a path to a message is understood from clients that count the entries of maps and those that do not", () => {
   const order = "message Order { map<string, int32> counts = 1; message Line { int32 id = 1; } }";
   const schema = parseProtobuf(`syntax = "proto3"; ${order}`, new Map());
-  assert.equal(schema.decode(fromHex("0400000807")), `{"id":7}`);
-  assert.equal(schema.decode(fromHex("0400020807")), `{"id":7}`);
+  assert.equal(decodeText(schema, fromHex("0400000807")), `{"id":7}`);
+  assert.equal(decodeText(schema, fromHex("0400020807")), `{"id":7}`);
 });
 
 Deno.test("numbers of 64 bits keep their digits when they are written without quotes", () => {
   const schema = parseProtobuf(`syntax = "proto3"; message M { uint64 a = 1; double b = 2; }`, new Map());
   const data = schema.encode(`{"a":18446744073709551615,"b":1.50}`);
-  assert.equal(schema.decode(data), `{"a":"18446744073709551615","b":1.5}`);
+  assert.equal(decodeText(schema, data), `{"a":"18446744073709551615","b":1.5}`);
 });
 
 Deno.test("JSON that is not of the message is refused with the reason", () => {
@@ -73,7 +73,7 @@ Deno.test("JSON that is not of the message is refused with the reason", () => {
 Deno.test("damaged data is refused and never hangs", () => {
   const schema = parseProtobuf(REGISTERED, new Map());
   const deep = parseProtobuf(`syntax = "proto3"; message M { M m = 1; }`, new Map());
-  const refuses = (bytes: Uint8Array, by = schema) => assert.throws(() => by.decode(bytes), SchemaError);
+  const refuses = (bytes: Uint8Array, by = schema) => assert.throws(() => decodeText(by, bytes), SchemaError);
   refuses(new Uint8Array());
   refuses(fromHex("0a"));
   refuses(fromHex("feffffff0f00"));
@@ -91,7 +91,7 @@ Deno.test("damaged data is refused and never hangs", () => {
     const bytes = valid.slice(0, length);
     if (at < length) bytes[at] = byte;
     try {
-      JSON.parse(schema.decode(bytes));
+      JSON.parse(decodeText(schema, bytes));
     } catch (error) {
       assert.ok(error instanceof SchemaError, `${error}`);
     }
@@ -160,7 +160,7 @@ Deno.test("whatever the library decodes has the same JSON here", () => {
     fc.property(messages(3), (bytes) => {
       const wanted = toJson(type, fromBinary(type, Uint8Array.from(bytes)), { alwaysEmitImplicit: true });
       assert.deepEqual(
-        JSON.parse(schema.decode(Uint8Array.from([0, ...bytes]))),
+        JSON.parse(decodeText(schema, Uint8Array.from([0, ...bytes]))),
         JSON.parse(JSON.stringify(wanted)),
       );
     }),
@@ -190,7 +190,7 @@ Deno.test("a message is shown although one field has no JSON form, and stays val
       ["001801", `{}`, /^field 3 is not in the schema/],
     ] as const
   ) {
-    assert.equal(schema.decode(fromHex(data)), json);
+    assert.equal(decodeText(schema, fromHex(data)), json);
     assert.match(new JsonOutput().append(schema, new ByteReader(fromHex(data)))?.text ?? "", remark);
   }
 });
@@ -201,8 +201,8 @@ Deno.test("groups, extensions and required fields of proto2 are read", () => {
     message X { extensions 10 to 20; } extend X { optional int32 e = 10; }`,
     new Map(),
   );
-  assert.equal(schema.decode(fromHex("000801130802141a025003")), `{"a":1,"g":{"b":2},"x":{"[e]":3}}`);
-  assert.throws(() => schema.decode(fromHex("00")), /required field a is missing/);
+  assert.equal(decodeText(schema, fromHex("000801130802141a025003")), `{"a":1,"g":{"b":2},"x":{"[e]":3}}`);
+  assert.throws(() => decodeText(schema, fromHex("00")), /required field a is missing/);
 });
 
 Deno.test("as values, integers of 64 bits are numbers, or bigints where no number is exact", () => {
@@ -232,7 +232,7 @@ Deno.test("an integer keeps its digits although JavaScript writes a nearby doubl
   const schema = parseProtobuf(WELL_KNOWN, new Map());
   const id = "1152921504606847000";
   const json = `{"id":#,"wrapped":#,"many":{"ids":[#],"byName":{"a":{"id":#}}}}`;
-  assert.equal(schema.decode(schema.encode(json.replaceAll("#", id))), json.replaceAll("#", `"${id}"`));
+  assert.equal(decodeText(schema, schema.encode(json.replaceAll("#", id))), json.replaceAll("#", `"${id}"`));
 });
 
 Deno.test("times and numbers that would be stored as other values are refused, wherever they are", () => {
@@ -252,7 +252,7 @@ Deno.test("times and numbers that would be stored as other values are refused, w
   ) assert.throws(() => schema.encode(json), reason, json);
   const valid =
     `{"paidAt":"2024-02-29T00:00:00Z","wait":"-1.500s","extra":{"a":[10000000000000000,${day}]},"text":${day}}`;
-  assert.equal(schema.decode(schema.encode(valid)), valid);
+  assert.equal(decodeText(schema, schema.encode(valid)), valid);
 });
 
 Deno.test("a negative zero keeps its sign", () => {
@@ -261,7 +261,7 @@ Deno.test("a negative zero keeps its sign", () => {
     new Map(),
   );
   const json = `{"a":-0.0,"b":[0,-0.0]}`;
-  assert.equal(schema.decode(schema.encode(json)), json);
+  assert.equal(decodeText(schema, schema.encode(json)), json);
 });
 
 Deno.test("a value never takes bytes of its neighbours, nor is it read with another wire type", () => {
@@ -277,5 +277,11 @@ Deno.test("a value never takes bytes of its neighbours, nor is it read with anot
       ["00220105", /field 4 has wire type 2; expected 0/],
       ["0024", /wire type 4 is invalid here/],
     ] as const
-  ) assert.throws(() => schema.decode(fromHex(data)), (error: Error) => reason.test(error.message), data);
+  ) {
+    assert.throws(
+      () => decodeText(schema, fromHex(data)),
+      (error: Error) => reason.test(error.message),
+      data,
+    );
+  }
 });

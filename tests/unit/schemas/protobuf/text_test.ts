@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { decodeText } from "../../../../src/schemas/json_output.ts";
 import { parseProtobuf } from "../../../../src/schemas/protobuf/protobuf.ts";
 import { SchemaError } from "../../../../src/schemas/schema.ts";
 
@@ -116,7 +117,7 @@ extend Old {
   assert.equal(canonicalOf(canonical), canonical);
   const schema = parseProtobuf(text, NONE);
   const json = `{"name":"n","raw":"AQI=","part":[{"size":3}],"[extra]":5}`;
-  assert.deepEqual(JSON.parse(schema.decode(schema.encode(json))), JSON.parse(json));
+  assert.deepEqual(JSON.parse(decodeText(schema, schema.encode(json))), JSON.parse(json));
 });
 
 Deno.test("imports are found among the references by name, and what they import for others, too", () => {

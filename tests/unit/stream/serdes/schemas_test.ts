@@ -1,6 +1,7 @@
 /** Programs whose records have schemas of a registry. */
 
 import assert from "node:assert/strict";
+import { decodeText } from "../../../../src/schemas/json_output.ts";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { parserOf } from "../../../../src/schemas/parse.ts";
 import type { Schema, SchemaType } from "../../../../src/schemas/schema.ts";
@@ -75,7 +76,7 @@ async function runWith(registry: Registry, declare: () => void) {
     const data = schemaDataOf(part, bytes, record.headers);
     if (data === null) return bytes && new TextDecoder().decode(bytes);
     const { subject, parsed } = registry.all[Number(data.schema) - 1]!;
-    return `${subject} ${parsed.decode(data.data)}`;
+    return `${subject} ${decodeText(parsed, data.data)}`;
   };
   return {
     reasons,
