@@ -3,6 +3,7 @@
  * responses contain only the partitions that have changed. With topic ids (KIP-516) partitions are remembered by id.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import type { Random } from "../../platform/platform.ts";
@@ -70,6 +71,7 @@ export class FetchSession {
 
   /** Runs the read steps of one request; the next request waits until they are done. */
   *read<R>(steps: Steps<R>): Steps<R> {
+    assert(this.reading === null, "only one request of a fetch session reads at a time");
     const { promise, resolve } = Promise.withResolvers<void>();
     this.reading = promise;
     try {
