@@ -43,9 +43,11 @@ export function resolveTopicConfig(
     const parsed = text === undefined ? undefined : parseValue(name, topicTable[name], text);
     values[name] = parsed?.ok ? parsed.value : brokerDefault(broker, name);
   }
-  // Without remote storage, local retention equals the topic's retention.
+  // Disables remote storage for the topic if the broker has none configured. Local retention then equals the topic's
+  // retention.
   if (broker["remote.storage.url"] === null) values["remote.storage.enable"] = false;
-  // Kafka's own tests create tiny segments this way, below the minimum of segment.bytes.
+  // `internal.segment.bytes` overrides `segment.bytes`. Kafka's own tests use it to create segments below the minimum
+  // size.
   values["segment.bytes"] = values["internal.segment.bytes"] ?? values["segment.bytes"] ?? null;
   return Object.freeze(values) as TopicConfig;
 }

@@ -35,7 +35,7 @@ function parseDouble(text: string): number | null {
   return Number.isFinite(value) ? value : null;
 }
 
-/** The elements of a list; an empty text is the empty list. */
+/** Splits a comma-separated list into trimmed elements. An empty text gives an empty list. */
 export function parseList(text: string): readonly string[] {
   const trimmed = text.trim();
   return trimmed === "" ? [] : trimmed.split(",").map((element) => element.trim());
@@ -100,7 +100,7 @@ export function complaintAbout(definition: Definition, value: ConfigValue): stri
   return complaint ?? definition.rule?.(value) ?? null;
 }
 
-/** Parses a value as it comes over the protocol. The problem is worded as Kafka words it. */
+/** Parses and validates a config value from a request. Error messages use Kafka's wording. */
 export function parseValue(name: string, definition: Definition, text: string): Parsed {
   const parsed = parseType(definition, text);
   const complaint = parsed.ok ? complaintAbout(definition, parsed.value) : parsed.problem;
@@ -116,8 +116,8 @@ function formatDouble(value: number): string {
 }
 
 /**
- * Formats a value as DescribeConfigs shows it; null means "not set". A number above 2^53 was rounded during parsing, so
- * its last digits come from the original text, if the caller passes it.
+ * Formats a value as DescribeConfigs shows it; null means "not set". Parsing rounds numbers above 2^53. To get their
+ * exact digits, pass the original text as `parsedFrom`.
  */
 export function formatValue(
   type: ConfigType,

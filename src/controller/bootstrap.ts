@@ -7,12 +7,12 @@ import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Disk } from "../platform/disk.ts";
 import { decodeSnapshot } from "../quorum/snapshots/snapshot_files.ts";
 
-/** Written by Kafka's format step into the directory of the metadata log. */
+/** The name of the file that `kafka-storage format` writes into the directory of the metadata log. */
 const BOOTSTRAP_CHECKPOINT = "bootstrap.checkpoint";
 
 /**
- * The first records: those of the format step, or else the latest production levels. Throws `DecodeError` when the
- * format step's file is damaged.
+ * Returns the first metadata records of a new cluster. They come from `bootstrap.checkpoint` if it exists; otherwise
+ * they set the latest production feature levels. Throws `DecodeError` if that file is corrupt.
  */
 export function bootstrapRecords(disk: Disk, directory: string, config: BrokerConfig): MetadataRecordDraft[] {
   const path = `${directory}/${BOOTSTRAP_CHECKPOINT}`;
@@ -27,7 +27,8 @@ export function bootstrapRecords(disk: Disk, directory: string, config: BrokerCo
     record.data.featureLevel > 0
   );
   if (!hasElr) return records;
-  // All brokers must agree on this number from the start (KIP-966).
+  // Sets a cluster-wide `min.insync.replicas`, because eligible leader replicas (KIP-966) require the same value on all
+  // brokers from the start.
   const name = "min.insync.replicas";
   const data = {
     resourceType: ConfigResourceType.BROKER,

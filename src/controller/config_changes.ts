@@ -36,14 +36,14 @@ interface AlteredConfigs extends RequestedResource {
   readonly configs: readonly { readonly name: string }[];
 }
 
-/** The new settings of a resource, or a refusal. */
+/** Computes the new settings of a resource, or returns a `Refusal` (an error code and a message). */
 export type Alter<R extends AlteredConfigs> = (
   resource: R,
   kind: ResourceKind,
   before: ReadonlyMap<string, string>,
 ) => ReadonlyMap<string, string | null> | Refusal;
 
-/** Changes the settings of resources. Each is independent, so that a refused one does not affect the others. */
+/** Changes the settings of the requested resources. An error for one resource does not affect the others. */
 export async function alterConfigsOf<R extends AlteredConfigs>(
   controller: ControllerContext,
   { request, context }: {
@@ -84,10 +84,13 @@ function keyOf({ resourceType, resourceName }: RequestedResource): string {
 
 const REPEATED: Refusal = refuse(ErrorCode.INVALID_REQUEST, "Each resource must appear at most once.");
 
-/** The refusal when a request names a config twice for one resource. */
+/** The error for a request that contains the same config twice for one resource. */
 const REPEATED_KEYS: Refusal = refuse(ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
 
-/** Kafka's message. Appending can make a list longer than any request allows. */
+/**
+ * The error for a config value that is too long, with Kafka's message. Repeated APPEND operations can make a list
+ * exceed the protocol's string limit.
+ */
 const TOO_LONG: Refusal = refuse(
   ErrorCode.INVALID_CONFIG,
   `The configuration value cannot be added because it exceeds the maximum value size of ${MAX_STRING_BYTES} bytes.`,
@@ -115,7 +118,7 @@ function changesOf<R extends AlteredConfigs>(
   const after = alter(resource, kind, before);
   if (isRefusal(after)) return after;
   for (const [name, value] of after) {
-    // A value that was already too long may stay.
+    // Checks the length of changed values only, so an existing value that is too long may stay.
     if (value !== null && value !== before.get(name) && !fitsString(value)) return TOO_LONG;
   }
   const problem = settingsProblem(kind, resource, { before, after }, view);
@@ -165,8 +168,9 @@ function resourceKind(image: MetadataImage, resource: RequestedResource): Resour
 }
 
 /**
- * The empty name means all brokers. Any other name must belong to a registered broker or controller, or to a node that
- * still has configs, so that an administrator can remove them.
+ * Validates the name of a broker config resource; the empty name means all brokers. Any other name must be the id of a
+ * registered broker or controller. An unregistered node that still has configs is also accepted, so that an
+ * administrator can remove them.
  */
 function brokerProblem(image: MetadataImage, name: string): Refusal | null {
   if (name === "") return null;
@@ -178,7 +182,7 @@ function brokerProblem(image: MetadataImage, name: string): Refusal | null {
   return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, `No node with id ${id} found.`);
 }
 
-/** Why these settings are invalid for a resource, or null. */
+/** Validates the new settings of a resource. Returns the error, or null if they are valid. */
 function settingsProblem(
   kind: ResourceKind,
   resource: RequestedResource,
@@ -197,7 +201,8 @@ function settingsProblem(
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();
-  // Uses Kafka's error codes. In Kafka it is the broker that rejects configs that the controller does not know.
+  // Uses the same error codes as Kafka. There, the broker validates broker configs before the controller sees them, and
+  // responds with INVALID_REQUEST.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
   if (complaint !== null) return refuse(errorCode, complaint);
@@ -206,7 +211,10 @@ function settingsProblem(
   return fixed ?? (view.isElrEnabled ? minIsrProblem(settings, isCluster) : null);
 }
 
-/** Only brokers can change their listeners, because all nodes rely on the known address of a controller. */
+/**
+ * Rejects a listener change on a controller-only node, because all nodes rely on a controller's address staying the
+ * same.
+ */
 function fixedListeners(
   image: MetadataImage,
   { resourceName }: RequestedResource,
@@ -220,7 +228,10 @@ function fixedListeners(
   return refuse(ErrorCode.INVALID_REQUEST, message);
 }
 
-/** With eligible leader replicas, all brokers must agree on min.insync.replicas (KIP-966). */
+/**
+ * Rejects a per-broker min.insync.replicas, and the removal of the cluster-wide value. With eligible leader replicas
+ * (KIP-966), all brokers must use the same value.
+ */
 function minIsrProblem(
   { before, after }: {
     readonly before: ReadonlyMap<string, string>;
@@ -243,7 +254,7 @@ function minIsrProblem(
   return null;
 }
 
-/** One record for each setting that differs between `before` and `after`. */
+/** Returns one ConfigRecord for each setting that differs between `before` and `after`. */
 export function settingRecords(
   resource: ConfigResource,
   before: ReadonlyMap<string, string>,
@@ -264,9 +275,9 @@ export function settingRecords(
 }
 
 /**
- * The records that prepare for eligible leader replicas (KIP-966). All brokers must have the same min.insync.replicas;
- * otherwise a broker that commits with fewer replicas than the controller assumes would lose records. Also, no replica
- * may remain eligible from before the feature was last switched off.
+ * Returns the records needed to enable eligible leader replicas (KIP-966). They give all brokers the same
+ * min.insync.replicas, because records could be lost if a broker committed with fewer replicas than the controller
+ * assumes. They also clear eligible replicas left over from when the feature was last enabled.
  */
 export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   const { image } = view;
@@ -285,9 +296,9 @@ export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * The records that prepare for disabling eligible leader replicas. For a partition without a leader, the eligible
- * replicas move into the ISR, where they would be without KIP-966. Kafka forgets these replicas, and such a partition
- * never gets a leader again.
+ * Returns the records needed to disable eligible leader replicas. For a partition without a leader, the eligible
+ * replicas move into the ISR, where they would be without KIP-966. Kafka drops these replicas, so there such a
+ * partition never gets a leader again.
  */
 export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   return view.changes(({ leader, isr, elr, lastKnownElr }, { id: topicId }, partitionId) => {

@@ -1,4 +1,4 @@
-/** The services of the controller's handlers. */
+/** The state and services that all request handlers of the controller share. */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
@@ -26,7 +26,10 @@ import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { MetaProperties } from "../quorum/files/meta_properties.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
 
-/** The decision about a request: the records to write, and the response after their commit. */
+/**
+ * The controller's decision about a request: the metadata records to write, and the result to return after they are
+ * committed.
+ */
 export interface Plan<T> {
   readonly records: readonly MetadataRecordDraft[];
   readonly result: T;
@@ -34,7 +37,7 @@ export interface Plan<T> {
 
 export const NOTHING: Plan<null> = { records: [], result: null };
 
-/** The state for which a plan is made: the newest one, committed or not. */
+/** The input for deciding about a request: the newest metadata, including uncommitted changes. */
 export interface PlanPoint extends AppendPoint {
   readonly view: ClusterView;
   readonly nowMs: number;
@@ -53,11 +56,11 @@ export class ControllerContext {
   readonly meta: MetaProperties;
   readonly quorum: MetadataQuorum;
   readonly heartbeats: BrokerHeartbeats;
-  /** Connects to silent brokers, to find out whether they are gone. */
+  /** Used to probe silent brokers, to find out whether their process has ended. */
   readonly network: Network | undefined;
-  /** The keys that the active controller sends with the metadata. */
+  /** The keys that sign gossip messages. The active controller distributes them in its metadata Fetch responses. */
   readonly gossipKeys: GossipKeys | undefined;
-  /** The permissions of this controller's clients. */
+  /** Authorizes the requests of this controller's clients. */
   readonly access: Access;
   readonly mutations: MutationQuota;
   readonly probes: BrokerProbes;
@@ -85,9 +88,11 @@ export class ControllerContext {
   readonly random = (bound: number): number => this.platform.random.below(bound);
 
   /**
-   * Makes a plan and writes its records. Plans run one at a time, and each sees the state after the previous plans.
-   * Resolves when both the written records and the state that the plan used are committed. A rejection writes nothing.
-   * While a plan is made in steps, all other plans wait. `what` is the metrics label for the plan's event loop turns.
+   * Runs `plan`, which decides on metadata records, and writes those records. Plans run one at a time, even those that
+   * yield between steps, and each sees the changes of the previous plans.
+   *
+   * Resolves when both the new records and the metadata that the plan read are committed. If the plan returns an error,
+   * nothing is written. `what` labels the plan's event loop iterations in the metrics.
    */
   async write<T>(
     plan: (at: PlanPoint) => Plan<T> | Refusal | PlainSteps<Plan<T> | Refusal>,
@@ -137,7 +142,10 @@ export class ControllerContext {
     });
   }
 
-  /** A newly elected leader becomes active when it has caught up. Requests wait for these few milliseconds. */
+  /**
+   * Returns whether this controller is active. If it was just elected and is still catching up, waits for that first,
+   * which usually takes a few milliseconds.
+   */
   isActiveSoon(): boolean | Promise<boolean> {
     const { quorum, meta, platform } = this;
     if (this.isActive) return true;
@@ -154,7 +162,7 @@ export class ControllerContext {
   }
 }
 
-/** How long a request waits until a new leader is active. */
+/** The maximum time that a request waits for a newly elected controller to become active. */
 const ACTIVATION_MS = 1_000;
 
 const TIMED_OUT: Refusal = refuse(

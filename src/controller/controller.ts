@@ -23,14 +23,14 @@ import { VanishedBrokers } from "./brokers/vanished_brokers.ts";
 const DEFAULT_SHUTDOWN_MS = 5000;
 
 export class Controller {
-  /** The entries of the handler table of the controller listener, without ApiVersions. */
+  /** The request handlers of the controller listener, except ApiVersions. */
   readonly handlers: readonly Handler[];
   readonly #options: QuorumOptions;
   readonly #quorum: MetadataQuorum;
   readonly #context: ControllerContext;
   readonly #sessions: SessionWatch;
   readonly #vanished: VanishedBrokers;
-  /** The leader before this node. */
+  /** The most recent quorum leader other than this node. */
   #formerLeader: NodeId | null = null;
   readonly #registrar: ControllerRegistrar;
   readonly #upkeep: Upkeep;
@@ -69,14 +69,14 @@ export class Controller {
   }
 
   /**
-   * Opens the metadata log of a node with the controller role. Until {@link start} it sends and decides nothing.
-   * Throws `DiskError`, and `DecodeError` when the log is damaged.
+   * Opens the metadata log of a node with the controller role. The controller stays passive until {@link start} is
+   * called. Throws `DiskError`, and `DecodeError` when the log is corrupt.
    */
   static async open(options: QuorumOptions): Promise<Controller> {
     return new Controller(options, await MetadataQuorum.open(options));
   }
 
-  /** Joins the quorum. The only voter becomes the active controller after some milliseconds. */
+  /** Joins the quorum. If this node is the only voter, it becomes the active controller within milliseconds. */
   start(): void {
     this.#quorum.start();
   }
@@ -89,7 +89,7 @@ export class Controller {
     await this.#quorum.shutdown(timeoutMs);
   }
 
-  /** Stops like a crash. For tests. */
+  /** Stops without a clean shutdown, to simulate a crash in tests. */
   abandon(): void {
     this.#registrar.close();
     this.#deactivate();
@@ -101,7 +101,7 @@ export class Controller {
     return this.#quorum.leadership.isActive;
   }
 
-  /** How often clients were throttled before changes. */
+  /** How many times the controller mutation quota has throttled a client. */
   get heldBackMutations(): number {
     return this.#context.mutations.meters.heldBack;
   }
@@ -111,12 +111,12 @@ export class Controller {
     return this.#quorum.image;
   }
 
-  /** The quorum: its log and its progress, for metrics. */
+  /** The metadata quorum, exposed so that metrics can read its log and replication progress. */
   get quorum(): MetadataQuorum {
     return this.#quorum;
   }
 
-  /** Sets the nodes that most of the others cannot reach at present. */
+  /** Sets the nodes that a majority of the other nodes currently report as unreachable. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     this.#vanished.setUnreachable(ids);
   }
@@ -126,7 +126,7 @@ export class Controller {
     logger.info("this node is the active controller", { epoch: leaderEpoch });
     this.#context.heartbeats.reset(this.image.brokers.values(), platform.clock.monotonicMs());
     if (this.#quorum.isInTransaction) {
-      // Aborts the open transaction, because the controller that began it is gone.
+      // Aborts the open metadata transaction, because the controller that began it is no longer active.
       void this.#context.write(() => ({
         records: [{ type: "AbortTransactionRecord", data: {} }],
         result: null,

@@ -71,7 +71,10 @@ export class ControllerRegistrar {
     };
   }
 
-  /** Null on success, otherwise the reason for the failure. */
+  /**
+   * Writes the registration directly, when this node is the active controller. Returns null on success, or the reason
+   * for the failure.
+   */
   async #registerHere(): Promise<string | null> {
     const { listeners: endPoints, joins: _, ...rest } = this.#registration;
     const outcome = await this.#controller.write(({ image }) => ({

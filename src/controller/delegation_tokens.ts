@@ -1,4 +1,4 @@
-/** The delegation tokens of the cluster, for the controller's handlers. */
+/** Helpers that the controller's delegation token handlers share. */
 
 import type { DelegationTokenRecord } from "../metadata/records.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -15,8 +15,8 @@ export const NOT_OWNER: Refusal = refuse(
 );
 
 /**
- * Changes the expiry time of the token with the request's HMAC, at most to the end of its lifetime. `expiryOf` returns
- * the new time, null to remove the token now, or the reason why the token stays unchanged.
+ * Changes the expiry time of the token identified by `hmac`, capped at the token's maximum lifetime. `expiryOf` returns
+ * the new time, null to remove the token now, or an error.
  */
 export async function changeExpiry(
   controller: ControllerContext,
@@ -43,7 +43,10 @@ export async function changeExpiry(
   return { errorCode: outcome.errorCode, expiryTimestampMs: isRefusal(outcome) ? 0 : outcome.result };
 }
 
-/** The secret key of the tokens, or the reason why `principal` cannot have a token. */
+/**
+ * Returns the secret key for delegation tokens. Returns an error if no key is set or `principal` may not use token
+ * requests.
+ */
 export function tokenSecret({ config }: ControllerContext, principal: Principal): string | Refusal {
   if (!mayHaveTokens(principal)) {
     return refuse(
@@ -55,7 +58,7 @@ export function tokenSecret({ config }: ControllerContext, principal: Principal)
     refuse(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, "delegation.token.secret.key is not set.");
 }
 
-/** Whether a token has expired; it may still be stored. */
+/** Returns whether a token has expired. Expired tokens stay in the metadata until a periodic task removes them. */
 export function isExpired(token: DelegationTokenRecord, nowMs: number): boolean {
   return token.maxTimestamp < nowMs || token.expirationTimestamp < nowMs;
 }

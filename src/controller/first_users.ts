@@ -1,6 +1,6 @@
 /**
- * Creates the first users of a new cluster. Without them nobody could log in to create other users. They come from the
- * configs and may stay there: later starts do not create them, and log a warning if the cluster has no other users.
+ * Creates the initial users of a new cluster from the configs. Without them nobody could log in to create other users.
+ * The configs may remain set afterwards: later starts create no users, and only log a warning if the cluster has none.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -28,13 +28,16 @@ export interface FirstUser {
   readonly mechanism: ScramMechanism;
   readonly name: string;
   readonly password: string | null;
-  /** Instead of the password. */
+  /** A pre-salted password, given instead of `password`. */
   readonly saltedPassword: Uint8Array | null;
   readonly salt: Uint8Array | null;
   readonly iterations: number;
 }
 
-/** The first users in the configs. Throws {@link UsageError} for invalid lines, without quoting them. */
+/**
+ * Reads the initial users from `cluster.first.users` and its file. Throws {@link UsageError} for an invalid line; the
+ * message does not quote the line.
+ */
 export function firstUsers(config: BrokerConfig, disk: Platform["disk"]): FirstUser[] {
   const file = config.get("cluster.first.users.file");
   const place = `cluster.first.users.file (${file})`;
@@ -45,7 +48,7 @@ export function firstUsers(config: BrokerConfig, disk: Platform["disk"]): FirstU
   ];
 }
 
-/** The records of the first users. Throws as {@link firstUsers} does. */
+/** Returns the SCRAM credential records of the initial users. Throws the same errors as {@link firstUsers}. */
 export function firstUserRecords(
   config: BrokerConfig,
   { disk, random }: Pick<Platform, "disk" | "random">,
@@ -67,7 +70,10 @@ export function firstUserRecords(
   );
 }
 
-/** Warns when first users are configured for a cluster that was created without any: they cannot log in. */
+/**
+ * Logs a warning if initial users are configured for an existing cluster that has no users. Such users are not created,
+ * so they cannot log in.
+ */
 export function tellLateUsers(
   config: BrokerConfig,
   { scramCredentials }: Pick<MetadataImage, "scramCredentials">,
@@ -78,7 +84,7 @@ export function tellLateUsers(
   try {
     users = firstUsers(config, disk);
   } catch {
-    // The file may have been removed or changed since the cluster was created.
+    // Ignores the error, because the users file may have been removed or changed since the cluster was created.
     return;
   }
   if (users.length === 0) return;
@@ -92,7 +98,10 @@ export function tellLateUsers(
   );
 }
 
-/** Parses lines of `NAME:PASSWORD` or `SCRAM-SHA-256=[name=...,password=...]`. Skips empty lines and those with #. */
+/**
+ * Parses lines of `NAME:PASSWORD` or `SCRAM-SHA-256=[name=...,password=...]`. Skips empty lines and lines that start
+ * with #.
+ */
 export function parseFirstUsers(text: string, source: string): FirstUser[] {
   return text.split(/\r\n?|\n/).flatMap((line, index) => {
     if (line.trim() === "" || line.startsWith("#")) return [];
@@ -104,7 +113,7 @@ export function parseFirstUsers(text: string, source: string): FirstUser[] {
   });
 }
 
-/** A user for both mechanisms; a string describes an error. */
+/** Parses `NAME:PASSWORD` into one entry per SCRAM mechanism. A string in the result is an error message. */
 function parsePair(line: string): (FirstUser | string)[] {
   const colon = line.indexOf(":");
   const name = line.slice(0, colon).trim();
@@ -116,7 +125,10 @@ function parsePair(line: string): (FirstUser | string)[] {
 
 const PARTS = ["name", "password", "salt", "saltedpassword", "iterations"];
 
-/** Parses a line as Kafka's format step does (KIP-900). */
+/**
+ * Parses a line in the syntax of `kafka-storage format --add-scram` (KIP-900). Returns an error message if it is
+ * invalid.
+ */
 function parseAddScram(line: string): FirstUser | string {
   const match = /^([^=]+)=\[(.*)\]$/.exec(line);
   const mechanism = scramMechanism(match?.[1] ?? "");

@@ -5,7 +5,7 @@
 
 import { ErrorCode } from "../protocol/error_codes.ts";
 
-/** A refusal, for one item of a request or for all of it. */
+/** An error code and message, for one item of a request or for the whole request. */
 export interface Refusal {
   readonly errorCode: number;
   readonly message: string;
@@ -25,12 +25,17 @@ export function isRefusal<T extends object>(outcome: T | Refusal): outcome is Re
   return "message" in outcome && "errorCode" in outcome;
 }
 
-/** The error of an outcome in the format of responses: NONE unless the outcome is a refusal. */
+/**
+ * Converts an outcome to the `errorCode` and `errorMessage` fields of a response. Anything other than a `Refusal` gives
+ * NONE.
+ */
 export function errorOf(outcome: object | null): { errorCode: number; errorMessage: string | null } {
   return outcome !== null && isRefusal(outcome)
     ? { errorCode: outcome.errorCode, errorMessage: outcome.message }
     : { errorCode: ErrorCode.NONE, errorMessage: null };
 }
 
-/** This node is not the active controller, or was replaced before the outcome was certain. */
+/**
+ * The error when this node is not the active controller, or lost that role before the write was known to be committed.
+ */
 export const NOT_CONTROLLER: Refusal = refuse(ErrorCode.NOT_CONTROLLER, "This is not the active controller.");

@@ -9,7 +9,7 @@ import type { ReplicaKey } from "../raft/types.ts";
 import type { ControllerContext } from "./context.ts";
 import { METADATA_TOPIC } from "../quorum/files/metadata_log.ts";
 
-/** The error when a request is for another cluster; null when it is for this one or names none. */
+/** Returns INCONSISTENT_CLUSTER_ID if a request names another cluster. Returns null if the id matches or is absent. */
 export function clusterProblem({ meta }: ControllerContext, clusterId: string | null): number | null {
   return clusterId === null || clusterId === meta.clusterId ? null : ErrorCode.INCONSISTENT_CLUSTER_ID;
 }
@@ -18,7 +18,10 @@ interface Numbered {
   readonly partitionIndex: number;
 }
 
-/** The only partition of a request; undefined when it is for any other partition. */
+/**
+ * Returns the request's entry for the metadata partition. Returns undefined if the request contains any other topic or
+ * partition.
+ */
 export function onlyPartition<P extends Numbered>(
   topics: readonly { readonly topicName: string; readonly partitions: readonly P[] }[],
 ): P | undefined {
@@ -28,7 +31,10 @@ export function onlyPartition<P extends Numbered>(
   return isOnly && partition?.partitionIndex === 0 ? partition : undefined;
 }
 
-/** The metadata partition in a request of the quorum, or the error code when the request is for anything else. */
+/**
+ * Returns the entry for the metadata partition in a quorum request. Returns an error code if the request is for another
+ * cluster or partition.
+ */
 export function partitionIn<P extends Numbered>(
   controller: ControllerContext,
   clusterId: string | null,
@@ -38,7 +44,7 @@ export function partitionIn<P extends Numbered>(
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-/** The leader in the form that responses have. */
+/** Returns the leader id and epoch as response fields. */
 export function leaderOf({ leaderId, leaderEpoch }: LeaderInfo): { leaderId: number; leaderEpoch: number } {
   return { leaderId, leaderEpoch };
 }
@@ -58,7 +64,7 @@ export function epochAnswer(reply: LeaderInfo & { readonly errorCode: number }) 
   };
 }
 
-/** A replica as requests name it. */
+/** Builds a {@link ReplicaKey} from the replica id and directory id in a request. */
 export function keyOf(id: number, directoryId: Uuid): ReplicaKey {
   return { id: id as NodeId, directoryId };
 }

@@ -9,7 +9,10 @@ import type { ControllerContext } from "./context.ts";
 
 type Report = Pick<BrokerHeartbeatRequest, "brokerId" | "storeTerms">;
 
-/** Whether a heartbeat changes the metadata about the use of the store. Always false in a cluster without a store. */
+/**
+ * Returns whether a heartbeat changes the metadata about remote storage: which brokers use it, or its terms. Always
+ * false without remote storage.
+ */
 export function changesStoreUse(
   controller: ControllerContext,
   image: MetadataImage,
@@ -20,8 +23,9 @@ export function changesStoreUse(
 }
 
 /**
- * The records for a heartbeat. A controller's term begins with the first heartbeat that it receives, so a broker is
- * unfenced only in a term that no copy of the cluster has.
+ * Returns the records that update the remote storage metadata after a heartbeat. Each active controller starts a new
+ * storage term at the first heartbeat that it receives. So a broker is only unfenced in a term that no copy of the
+ * cluster shares.
  */
 export function storeUseChanges(
   controller: ControllerContext,
@@ -42,7 +46,8 @@ export function storeUseChanges(
 function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
   const use = storeUseOf(image);
   const { terms } = use;
-  // The metadata can lose terms when most of the controllers are lost. The brokers' logs still depend on those terms.
+  // Finds remote storage terms that the broker reports but the metadata lacks. This can happen after most controllers
+  // were lost, and the brokers' logs still depend on those terms.
   const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;

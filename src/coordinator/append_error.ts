@@ -2,7 +2,7 @@
 
 import { ErrorCode } from "../protocol/error_codes.ts";
 
-/** The error for the client whose request needed a failed append. */
+/** Maps the error of a failed log append to the error code that the coordinator returns to the client. */
 export function appendErrorToResponse(errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:

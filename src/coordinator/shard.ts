@@ -15,7 +15,7 @@ export interface Moment {
   readonly wallMs: number;
 }
 
-/** Identifies a request for the driver; it is returned in exactly one {@link ShardReply}. */
+/** An id that the shard's caller gives to a request. It comes back in exactly one {@link ShardReply}. */
 export type Token = number;
 
 /** The events of any coordinator's shard, besides the requests of clients. */
@@ -26,9 +26,9 @@ export type ShardNotice =
   | { readonly type: "appendFailed"; readonly appendId: number; readonly errorCode: number }
   /** All records of the partition have been replayed: the shard starts to serve. */
   | { readonly type: "loaded" }
-  /** The partition has another leader: everything pending is answered NOT_COORDINATOR. */
+  /** The partition has a new leader. All pending requests fail with NOT_COORDINATOR. */
   | { readonly type: "unload" }
-  /** Time has passed; due no later than {@link ShardEffects.nextDeadlineMs}. */
+  /** A timer event. The caller must send it no later than {@link ShardEffects.nextDeadlineMs}. */
   | { readonly type: "tick" };
 
 /** A response. Its type depends on the request that its token identifies. */
@@ -41,9 +41,9 @@ export interface ShardReply<Response> {
 export interface ShardAppend<Record> {
   readonly appendId: number;
   readonly records: readonly Record[];
-  /** The transaction of a client that the records belong to: they take effect when its marker comes. */
+  /** The client transaction that the records belong to. They take effect only at its commit marker. */
   readonly transaction?: ShardTransaction | undefined;
-  /** Ends the transaction of a client, instead of records. */
+  /** A marker that ends a client's transaction. It is appended instead of `records`. */
   readonly marker?: ShardMarker | undefined;
 }
 
@@ -51,7 +51,10 @@ export interface ShardAppend<Record> {
 export interface ShardTransaction {
   readonly producerId: Long;
   readonly producerEpoch: number;
-  /** Passed to the log together with the records; null if the transaction was already open in that log. */
+  /**
+   * The transaction verification guard, passed to the log with the records; null if the transaction was already open in
+   * that log.
+   */
   readonly guard: object | null;
 }
 
@@ -64,7 +67,7 @@ export interface ShardMarker {
   readonly transactionVersion: number;
 }
 
-/** The effects of a step, which the driver carries out. */
+/** The output of one step of a shard: the actions that its caller must carry out. */
 export interface ShardEffects<Record, Response> {
   readonly replies: readonly ShardReply<Response>[];
   readonly appends: readonly ShardAppend<Record>[];

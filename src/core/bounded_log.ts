@@ -1,4 +1,4 @@
-/** Limits the rate of log messages that clients can cause: further ones are only counted. */
+/** A logger with a rate limit, for messages that clients can trigger. Messages above the limit are only counted. */
 
 import type { LogFields, Logger } from "./logger.ts";
 
@@ -12,7 +12,7 @@ export class BoundedLog {
   #written = 0;
   #left = 0;
 
-  /** `nowMs` returns monotonic milliseconds. */
+  /** Wraps `logger` with a limit of `maxPerSecond` lines. `nowMs` returns monotonic milliseconds. */
   constructor(logger: Logger, nowMs: () => number, options: { readonly maxPerSecond: number }) {
     this.#logger = logger;
     this.#nowMs = nowMs;

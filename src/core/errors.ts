@@ -12,7 +12,7 @@ export class UsageError extends Error {
   override readonly name: string = "UsageError";
 }
 
-/** Anything that was thrown, as an error. */
+/** Returns a thrown value as an `Error`, wrapping it if necessary. */
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

@@ -1,6 +1,6 @@
 /**
- * The operator log that all layers write to. The composition root chooses its destination; the simulator keeps it in a
- * transcript.
+ * The logger interface that all layers use. The program's entry point chooses the destination; the simulator collects
+ * the messages in a transcript.
  */
 
 /** Values that make a line searchable: node, topic, partition, connection, bytes. */

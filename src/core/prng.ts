@@ -14,7 +14,7 @@ export class Prng {
   #c: number;
   #counter: number;
 
-  /** `seed` is a safe integer; all of its bits count. */
+  /** Creates a generator from `seed`, a safe integer. All 53 bits of the seed affect the sequence. */
   constructor(seed: number) {
     assert(Number.isSafeInteger(seed), `a seed must be a safe integer, got ${seed}`);
     this.#a = 0;
@@ -62,7 +62,7 @@ export class Prng {
     return bytes;
   }
 
-  /** Whether something that happens with `probability` (0 to 1) happens now. */
+  /** Returns true with the given `probability` (0 to 1). */
   chance(probability: number): boolean {
     return this.next() < probability;
   }

@@ -1,21 +1,24 @@
 /**
- * The terms of a cluster with remote storage. Each active controller begins a term, and the metadata lists all terms. A
- * cluster that is restored from a copy begins different terms than the original, so the list identifies a cluster's
- * history.
+ * Terms identify the history of a cluster that uses remote storage. Each active controller begins a new term, and the
+ * metadata lists them. A cluster restored from a copy begins different terms than the original, so the two can be told
+ * apart.
  *
- * A term is 12 hexadecimal digits: 5 for its number, and 7 random digits.
+ * A term is 12 hexadecimal digits: a 5-digit sequence number and 7 random digits.
  */
 
 import { toHex } from "./bytes/hex.ts";
 
-/** The term of a cluster whose controller does not begin terms. It is part of every history. */
+/**
+ * The placeholder term for a cluster whose controller does not create terms. It counts as part of every cluster's
+ * history.
+ */
 export const NO_TERM = "000000000000";
-/** The metadata keep this many terms. Older ones count as part of the history. */
+/** The maximum number of terms kept in the metadata. Any older term is assumed to belong to the cluster's history. */
 export const MAX_TERMS = 1_000;
 
 const NUMBER_DIGITS = 5;
 const MAX_NUMBER = 16 ** NUMBER_DIGITS - 1;
-/** Used instead of the random digits to mark a term in which the cluster was rebuilt from its store. */
+/** The suffix, instead of random digits, of a term in which the cluster was rebuilt from remote storage. */
 const RECOVERY = "0000000";
 
 export function isTerm(text: string): boolean {
@@ -35,12 +38,14 @@ export function withNewTerm(terms: readonly string[], randomBytes: (length: numb
   return extended(terms, toHex(randomBytes(4)).slice(1).replace(RECOVERY, "0000001"));
 }
 
-/** The terms of a cluster that is rebuilt from its store. */
+/** Returns `terms` with a new term that marks a rebuild of the cluster from remote storage. */
 export function withRecovery(terms: readonly string[]): string[] {
   return extended(terms, RECOVERY);
 }
 
-/** Whether the list is full and a term is older than all its entries. */
+/**
+ * Returns whether `term` is so old that it may have been dropped from `terms`, which holds at most {@link MAX_TERMS}.
+ */
 export function isForgotten(term: string, terms: readonly string[]): boolean {
   return terms.length >= MAX_TERMS && numberOfTerm(term) <= numberOfTerm(terms[0]!);
 }

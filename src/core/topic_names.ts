@@ -1,4 +1,4 @@
-/** The rules for topic names, which names collide, and the topics of the broker itself. */
+/** The rules for valid and colliding topic names, and the names of the internal topics. */
 
 /** The offsets that consumer groups have committed. */
 export const OFFSETS_TOPIC = "__consumer_offsets";
@@ -18,10 +18,13 @@ export function isInternalTopic(name: string): boolean {
   return internalTopics.has(name);
 }
 
-/** A longer name plus partition and suffix would not fit a file name. */
+/**
+ * The maximum length of a topic name. A longer name, with its partition number and suffix, would not fit into a file
+ * name.
+ */
 const MAX_NAME_LENGTH = 249;
 
-/** Why a topic name is invalid, or null. */
+/** Validates a topic name. Returns the error message, or null if the name is valid. */
 export function topicNameProblem(name: string): string | null {
   if (name === "") return "Topic name is invalid: the empty string is not allowed.";
   if (name === "." || name === "..") return `Topic name is invalid: '${name}' names a directory.`;
@@ -39,7 +42,10 @@ export function isValidTopicName(name: string): boolean {
   return topicNameProblem(name) === null;
 }
 
-/** Names that differ only in "." and "_" share a metric name, so only one of them may exist. */
+/**
+ * Returns the key for detecting name collisions. Topics whose names differ only in "." and "_" share a metric name, so
+ * only one of them may exist.
+ */
 export function collisionKey(name: string): string {
   return name.replaceAll(".", "_");
 }

@@ -32,7 +32,10 @@ export interface NodeMetas {
   readonly metadata: MetaProperties;
 }
 
-/** The directories that a node is configured with. Throws {@link UsageError} when one is named twice. */
+/**
+ * Returns a node's configured log and metadata directories. Throws {@link UsageError} if a directory is listed twice,
+ * or if none is usable.
+ */
 export function nodeDirectories(config: BrokerConfig, { disk, logger }: DirectoryWorld): NodeDirectories {
   const logs = config.get("log.dirs") ?? config.get("log.dir");
   if (logs.length === 0 || new Set(logs).size < logs.length) {
@@ -57,7 +60,7 @@ export function nodeDirectories(config: BrokerConfig, { disk, logger }: Director
   return { logs, metadata, missing };
 }
 
-/** Ignores a trailing slash. */
+/** Returns whether two paths are equal, ignoring trailing slashes. */
 function isSamePath(one: string, other: string): boolean {
   return one.replace(/\/+$/, "") === other.replace(/\/+$/, "");
 }
@@ -70,7 +73,7 @@ function problemOf(disk: Disk, path: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // A lock held by another process is not a disk failure. A later step of the start fails because of the lock.
+    // A lock held by another process is not a disk failure. Startup fails later, when it tries to take the lock.
     return error.code === "locked" ? null : error.message;
   }
 }
@@ -81,14 +84,15 @@ export function hasLogs(disk: Disk, directory: string): boolean {
 }
 
 /**
- * An unmounted disk leaves an empty or missing directory. Data written there would be hidden once the disk is mounted.
+ * The advice for a log directory that is unexpectedly empty. Its disk may just be unmounted, and data written there
+ * would be hidden once the disk is mounted.
  */
 const HINT =
   `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
 
 /**
- * The directories to record for the next start. Empty for a node with a single directory, because there is no other
- * directory to compare it with.
+ * Returns the ids of the log directories by path, to be stored for the next start. The metadata directory is omitted,
+ * because the list is stored there.
  */
 export function directoriesToNote(
   { logs, metadata }: NodeDirectories,
@@ -139,8 +143,9 @@ export async function openMetas(
 }
 
 /**
- * Checks where the metadata log is, because without it a node would treat its own topics as unknown. Logs an error if
- * the log is missing. Throws {@link UsageError} if the log is not in the configured directory.
+ * Checks that the metadata log is in the configured directory, because without it a node would treat its own topics as
+ * unknown. Throws {@link UsageError} if it is in another log directory. Logs an error if it is missing although
+ * partitions exist.
  */
 export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Disk, logger: Logger): void {
   if (disk.exists(`${metadata}/${METADATA_LOG}`)) return;

@@ -11,10 +11,13 @@ import type { Timer, Timers } from "../platform/platform.ts";
 
 const FILE = ".sluice_ballast";
 const LOOK_INTERVAL_MS = 500;
-/** The size of the ballast as a fraction of `log.reserved.disk.bytes`, capped at the same fraction of the disk. */
+/**
+ * The size of the ballast file, as a fraction of `log.reserved.disk.bytes`. `PART_OF_DISK` caps it at a fraction of the
+ * disk size.
+ */
 const PART_OF_RESERVE = 1 / 16;
 const PART_OF_DISK = 1 / 50;
-/** The file is written again when the free space is this many times its size. */
+/** The ballast file is refilled only while the free space exceeds this multiple of its target size. */
 const FREE_SPACE_FACTOR = 4;
 const PIECE_BYTES = 1024 * 1024;
 
@@ -58,7 +61,7 @@ export class DiskBallast {
         this.#resize(size, Math.min(wanted, size + PIECE_BYTES));
       }
     } catch (error) {
-      // The disk is full or failing; other components report that.
+      // Ignores disk errors, because other components already report a full or failing disk.
       if (!(error instanceof DiskError)) throw error;
     }
   }

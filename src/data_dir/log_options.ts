@@ -26,7 +26,8 @@ export function logManagerOptions(
     configOf: () => defaults,
     // The controller manages the metadata log itself.
     isForeign: ({ topic }) => topic === METADATA_TOPIC,
-    // Internal topics are checked first, because groups and transactions wait for their coordinators.
+    // After an unclean shutdown, internal topics are recovered first, because group and transaction coordinators need
+    // them.
     checkLater: { isUrgent: isInternalTopic },
     isCordoned: (directory) => isCordoned(config, directory),
     lock: false,
@@ -70,7 +71,7 @@ const DAY_MS = 24 * 3_600_000;
 /** Logs the events of partition logs for operators: important events one by one, the others as a summary. */
 export class LogReports {
   readonly #logger: Logger;
-  /** How many logs are still to be checked. */
+  /** The number of logs that still await recovery after an unclean shutdown. */
   #unchecked = 0;
   #recovered = 0;
   #scannedBytes = 0;

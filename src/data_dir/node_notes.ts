@@ -22,15 +22,21 @@ export interface NodeNotes {
   readonly controllerPort: number;
   /** The controller addresses of the cluster that this node joined; empty if it created the cluster. */
   readonly controllers: readonly Address[];
-  /** The ids of the other log directories, by path. If one of them is empty later, its disk is lost. */
+  /**
+   * The ids of the log directories other than the metadata directory, by path. Used to detect a lost disk when one of
+   * them is later found empty.
+   */
   readonly logDirs?: ReadonlyMap<string, Uuid>;
-  /** The content of `meta.properties`, in case somebody deletes the file. */
+  /** A backup of the content of `meta.properties`, in case that file is deleted. */
   readonly meta?: MetaProperties;
 }
 
 const NO_NOTES: NodeNotes = { controllerPort: 0, controllers: [] };
 
-/** Reads the notes. Throws {@link UsageError} when the file is invalid. */
+/**
+ * Reads `sluice.properties` from `directory`; returns defaults if it is missing. Throws {@link UsageError} if it is
+ * invalid.
+ */
 export function readNotes(disk: Disk, directory: string): NodeNotes {
   const path = `${directory}/${FILE}`;
   if (!disk.exists(path)) return NO_NOTES;
@@ -63,7 +69,7 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
   };
 }
 
-/** Writes the notes if they have changed. */
+/** Writes `sluice.properties` if its content has changed. */
 export async function writeNotes(disk: Disk, directory: string, notes: NodeNotes): Promise<void> {
   const text = encodeNotes(notes);
   if (text === encodeNotes(readNotes(disk, directory))) return;

@@ -17,12 +17,12 @@ import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
 import { QuorumStateFile } from "../quorum/files/quorum_state_file.ts";
 import { type Machine, withMetadataLog } from "./stopped_metadata.ts";
 
-/** The state of a controller on one disk. */
+/** The quorum state found on the disk of a stopped controller. */
 export interface Remains {
   readonly meta: MetaProperties;
   /** This controller's entry in the voter set, or the entry that it would have. */
   readonly own: Voter;
-  /** False for an observer; in a cluster of two nodes only one is a voter. */
+  /** Whether this controller is a voter. False for an observer, such as the second node of a two-node cluster. */
   readonly isVoter: boolean;
   /** The other voters. */
   readonly others: readonly Voter[];
@@ -67,7 +67,7 @@ export async function readRemains(machine: Machine, directory: string, logger: L
   });
 }
 
-/** Whether the voters without `lost` are too few to elect a leader. */
+/** Returns whether too few voters remain to elect a leader when the nodes in `lost` are gone. */
 export function isMajorityLost({ isVoter, others }: Remains, lost: readonly number[]): boolean {
   const left = Number(isVoter) + others.filter(({ id }) => !lost.includes(id)).length;
   return left < majorityOf(others.length + Number(isVoter));
@@ -78,7 +78,8 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
-    // Removes the commit mark. This gives up any committed records that are missing from this log.
+    // Removes the file that records the committed offset. This accepts the loss of any committed records that this log
+    // lacks.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;

@@ -17,7 +17,7 @@ export function openStoppedLogs(platform: Platform, directories: readonly string
 }
 
 /**
- * Advances the high watermark past an append, because there are no other replicas. Throws `DiskError` if the append was
+ * Commits an append by advancing the high watermark, without waiting for replicas. Throws `DiskError` if the append was
  * rejected.
  */
 export function commitAppend(log: PartitionLog, result: AppendResult): void {

@@ -30,7 +30,10 @@ export async function withMetadataLog<T>(
   }
 }
 
-/** All metadata that a node has. Throws {@link UsageError} when none of its directories has the log. */
+/**
+ * Loads the metadata image from the directories of a stopped node. Throws {@link UsageError} if none of them has the
+ * metadata log.
+ */
 export function readStoppedImage(machine: Machine, directories: readonly string[]): Promise<MetadataImage> {
   const directory = directories.find((path) => machine.disk.exists(`${path}/${METADATA_LOG}`));
   const meta = directory === undefined ? null : readMetaProperties(machine, directory);

@@ -14,9 +14,9 @@ export class Circle {
   readonly config: GossipConfig;
   readonly members: Members;
   readonly rumours = new Rumours();
-  /** Pings without a response yet, by number. */
+  /** The pings that still await a response, by sequence number. */
   readonly probes = new Map<number, Probe>();
-  /** The nodes that act on changes, which get updates at once. */
+  /** The nodes that act on failure reports. They are notified of state changes immediately. */
   deciders: readonly NodeId[] = [];
   incarnation: number;
   nowMs = 0;
@@ -35,7 +35,7 @@ export class Circle {
     this.incarnation = config.incarnation;
   }
 
-  /** The factor for all timeouts of this node. */
+  /** The multiplier for this node's timeouts. It grows when this node itself seems slow. */
   get timeoutFactor(): number {
     return 1 + this.#slowness / 2;
   }
@@ -56,14 +56,15 @@ export class Circle {
   send(kind: MessageKind, to: NodeId, about: NodeId, number: number): void {
     const { config, incarnation, members, rumours } = this;
     const member = members.get(to);
-    // Notifies the suspected node first, so that it can show that it is alive.
+    // If the recipient is suspected or declared dead, puts that news first in the message, so that the recipient can
+    // refute it.
     const accusation = member === undefined || member.standing === "alive" ? null : newsOf(member);
     const news = rumours.take(members.size, accusation);
     const message: GossipMessage = { kind, from: config.localId, to, incarnation, number, about, news };
     this.effects.push({ type: "send", message });
   }
 
-  /** Notifies the nodes that act on changes, without waiting for the next ping. */
+  /** Sends the current news at once to the nodes that act on failure reports, without waiting for the next ping. */
   tellDeciders(except: NodeId): void {
     for (const id of this.deciders) {
       if (id !== except && id !== this.config.localId) this.send("news", id, id, 0);

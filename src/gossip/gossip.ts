@@ -1,16 +1,15 @@
 /**
- * Finds out which nodes of a cluster are reachable: SWIM (Das, Gupta, Motivala 2002), with the additions of Lifeguard
- * (Dadgar, Phillips, Currey 2017) for nodes that are slow themselves. A pure step function: an event and the time go
- * in, effects come out.
+ * Detects which nodes of a cluster are reachable, using SWIM (Das, Gupta, Motivala 2002). It includes the Lifeguard
+ * additions (Dadgar, Phillips, Currey 2017) for nodes that are slow themselves. It is a pure step function: an event
+ * and the time go in, effects come out.
  *
  * Each node pings one other node at a time, round-robin, so its cost does not grow with the cluster. A node that does
- * not respond is also pinged through other nodes. If none of them gets a response, the node is suspected, and all nodes
- * are notified. Only the suspected node itself can refute the suspicion, with a higher incarnation. It counts as dead
- * if it does not refute the suspicion and enough other nodes got no response from it either. It stays dead until it
- * comes back.
+ * not respond is also pinged through other nodes. If that fails too, the node is suspected, and all nodes are notified.
+ * Only the suspected node can refute the suspicion, with a higher incarnation number. It is declared dead if it does
+ * not, and enough other nodes cannot reach it either. It stays dead until it comes back.
  *
- * Membership comes from the metadata log, not from gossip. Gossip makes no decisions about records either. Its only
- * effect is that the other nodes wait less long for a dead node.
+ * Membership comes from the metadata log, and gossip makes no decisions about records. Its only effect is that dead
+ * nodes are detected sooner.
  */
 
 import { assert } from "../core/assert.ts";
@@ -21,9 +20,11 @@ import { greet, handleMessage, pingNext, pingSuspects, pursue } from "./probing.
 import { deathMs, declareDead, heardOf, learn } from "./suspicion.ts";
 import type { GossipConfig, GossipEffects, GossipEvent, Standing } from "./types.ts";
 
-/** How late a step may come before this node assumes that its process was paused. */
+/**
+ * If a step runs at least this many milliseconds after its deadline, this node assumes that its own process was paused.
+ */
 const MAX_STEP_DELAY_MS = 30;
-/** How many pings may be in flight for other nodes; further requests are ignored. */
+/** While this many pings are in flight, this node ignores requests to ping on behalf of other nodes. */
 const MAX_PROBES = 64;
 
 export class Gossip {
@@ -110,8 +111,8 @@ export class Gossip {
     let deadlineMs = circle.nextPingMs;
     for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
-    // Never returns a past time. When one node dies, fewer witnesses may be needed to declare another node dead, so
-    // that deadline may already have passed. This must not count as a late step.
+    // Never returns a past time, which the next step would mistake for a process pause. A deadline can move into the
+    // past when one node's death lowers the number of witnesses needed for another.
     return Math.max(circle.nowMs, deadlineMs);
   }
 }

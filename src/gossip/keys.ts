@@ -1,5 +1,5 @@
 /**
- * The keys that sign the datagrams of a cluster. The leader of the controllers generates them and sends them with the
+ * The keys that sign a cluster's gossip datagrams. The active controller generates them and sends them with the
  * metadata, over connections that are already secured. The keys are never stored.
  */
 
@@ -16,16 +16,16 @@ export class GossipKeys {
   readonly #random: (length: number) => Uint8Array;
   /** The first key is used for signing; all keys are accepted for verification. */
   #keys: readonly Uint8Array[] = [];
-  /** The signing key before the current ones, which some nodes may not have yet. */
+  /** The previous signing key. It is still accepted, because some nodes may not have the new key yet. */
   #former: Uint8Array | null = null;
-  /** When this node, as the leader, took over or made the signing key. */
+  /** The time at which this node, as quorum leader, created or inherited the signing key; Infinity on other nodes. */
   #sinceMs = Infinity;
 
   constructor(random: (length: number) => Uint8Array) {
     this.#random = random;
   }
 
-  /** Null before the first key has arrived. */
+  /** The key that signs outgoing datagrams; null until the first key has arrived. */
   get signing(): Uint8Array | null {
     return this.#keys[0] ?? null;
   }
@@ -34,7 +34,10 @@ export class GossipKeys {
     return this.#former === null ? this.#keys : [...this.#keys, this.#former];
   }
 
-  /** The keys that the leader sends to the other nodes. A new leader keeps using the previous leader's keys. */
+  /**
+   * Returns the keys that the quorum leader sends to the other nodes, and rotates them when due. A new leader keeps the
+   * previous leader's keys.
+   */
   handOut(nowMs: number): readonly Uint8Array[] {
     const [signing, next] = this.#keys;
     if (signing === undefined) this.#keys = [this.#random(KEY_BYTES)];

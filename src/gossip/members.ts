@@ -1,4 +1,4 @@
-/** The state of the other nodes as one node knows it, and the order of its pings. */
+/** One node's view of the other nodes, and the order in which it pings them. */
 
 import type { NodeId } from "../core/ids.ts";
 import { MAX_WITNESSES } from "./messages.ts";
@@ -6,7 +6,7 @@ import type { News, Standing } from "./types.ts";
 
 export interface Member {
   readonly id: NodeId;
-  /** -1 before the first message. */
+  /** The member's highest known incarnation number (SWIM); -1 before its first message. */
   incarnation: number;
   standing: Standing;
   /**
@@ -18,11 +18,11 @@ export interface Member {
   isGreeted: boolean;
   /** The time at which the suspicion began. */
   suspectedMs: number;
-  /** The nodes whose pings the member has not responded to since the suspicion began. */
+  /** The nodes that have failed to reach this member since it became suspected. */
   readonly witnesses: Set<NodeId>;
 }
 
-/** The maximum number of witnesses needed to declare a node dead. */
+/** Declaring a node dead never requires more than this many witnesses (nodes that failed to reach it). */
 const MAX_WITNESSES_NEEDED = 3;
 
 export class Members {
@@ -81,7 +81,7 @@ export class Members {
     return this.#order[this.#next++];
   }
 
-  /** Members that were reachable lately, to ping `target` for this node. */
+  /** Picks up to `count` random live members to ping `target` on behalf of this node. */
   helpers(target: NodeId, count: number): Member[] {
     const able = this.#order.filter((one) =>
       one.id !== target && one.hasAnswered && one.standing === "alive"
@@ -94,8 +94,8 @@ export class Members {
   }
 
   /**
-   * The number of witnesses needed to declare a node dead: a majority of the other nodes, but at most three. The
-   * majority also counts nodes that do not respond to this node. So a node that is itself cut off cannot reach that
+   * Returns how many nodes must fail to reach `target` before it is declared dead: a majority of the others, but at
+   * most three. Suspected nodes still count towards the total, so a node that is itself cut off cannot reach this
    * number.
    */
   witnessesNeeded(target: NodeId): number {

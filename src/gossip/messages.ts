@@ -17,9 +17,9 @@ import type { NodeId } from "../core/ids.ts";
 import type { News, Standing } from "./types.ts";
 
 /**
- * The kinds of messages. `ping` requests an `answer`. `answer` says that node `about` has responded to the ping with
- * this number; a helper forwards it. `ask` requests that a helper ping `about`. `silence` says that the helper got no
- * response from `about`. `news` carries only news.
+ * The kinds of gossip messages. `ping` requests an `answer`. `answer` reports that node `about` has responded, and may
+ * be forwarded by a helper node. `ask` requests that a helper ping `about`. `silence` reports that the helper got no
+ * response. `news` carries only membership updates.
  */
 export type MessageKind = "ping" | "answer" | "ask" | "silence" | "news";
 
@@ -27,7 +27,7 @@ export interface GossipMessage {
   readonly kind: MessageKind;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** Of the sender. */
+  /** The sender's incarnation number. */
   readonly incarnation: number;
   readonly number: number;
   readonly about: NodeId;
@@ -93,7 +93,7 @@ export function decodeMessage(bytes: Uint8Array): GossipMessage | null {
   };
 }
 
-/** Decodes the news; null unless exactly `count` follow the header. */
+/** Decodes the membership updates after the header. Returns null unless there are exactly `count` valid ones. */
 function decodeNews(view: DataView, count: number): News[] | null {
   const news: News[] = [];
   let at = HEAD_BYTES;

@@ -1,6 +1,6 @@
 /**
- * Pings: first directly, then also through other nodes, so that a bad link between two nodes does not count as a
- * failure (SWIM section 3.1).
+ * Probes other nodes: first with a direct ping, then also through helper nodes. So one bad link between two nodes does
+ * not count as a node failure (SWIM section 3.1).
  */
 
 import type { NodeId } from "../core/ids.ts";
@@ -11,7 +11,8 @@ import { suspect } from "./suspicion.ts";
 /** The number of helper nodes that ping a node that does not respond. */
 const HELPERS = 3;
 /**
- * A helper's timeout, as a multiple of the ping timeout. It is longer because the helper must first send its own ping.
+ * How long to wait for the reports of helper nodes, as a multiple of the ping timeout. It is longer because a helper
+ * must first send its own ping.
  */
 const HELPER_TIMEOUT_FACTOR = 1.5;
 /**
@@ -28,7 +29,7 @@ const MAX_FIRST_PINGS = 16;
 /** A ping without a response yet. */
 export interface Probe {
   readonly target: NodeId;
-  /** The node that requested the ping, and that node's number for it; null for this node's own pings. */
+  /** The node that requested this ping, with the sequence number of its request; null for this node's own pings. */
   readonly asker: { readonly id: NodeId; readonly number: number } | null;
   deadlineMs: number;
   /** Whether other nodes have been asked to ping, too. */
@@ -58,8 +59,8 @@ function isPinged(circle: Circle, id: NodeId): boolean {
 }
 
 /**
- * Pings new members at once, outside the round-robin order. Silence counts as a failure only after two nodes have
- * reached each other, and a node may freeze in its first second.
+ * Pings new members at once, outside the round-robin order. A member's silence counts as a failure only after it has
+ * responded once, and it could freeze right after starting.
  */
 export function greet(circle: Circle): void {
   for (const member of circle.members) {
@@ -84,8 +85,8 @@ export function pursue(circle: Circle): void {
   for (const [number, probe] of circle.probes) {
     if (circle.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
-      // The requesting node has reached the target before, so the target's silence counts even if this node never
-      // reached it.
+      // Reports the timeout to the node that requested the ping. That node has reached the target before, so the
+      // silence counts even if this node never has.
       circle.probes.delete(number);
       circle.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
@@ -107,7 +108,7 @@ function askHelpers(circle: Circle, number: number, probe: Probe): void {
   for (const { id } of helpers) circle.send("ask", id, probe.target, number);
 }
 
-/** Decides about a target from which neither this node nor its helpers got a response. */
+/** Marks a node as suspected after neither this node nor its helpers got a response from it. */
 function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): void {
   const member = circle.members.get(target);
   if (member === undefined || !member.hasAnswered || member.standing === "dead") return;
@@ -117,7 +118,10 @@ function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): vo
   suspect(circle, member, [circle.config.localId, ...witnesses]);
 }
 
-/** Witnesses and the nodes that act on changes keep pinging a suspected node. */
+/**
+ * Keeps pinging suspected nodes, if this node has failed to reach them or is one of the nodes that act on failure
+ * reports.
+ */
 export function pingSuspects(circle: Circle): void {
   const { config: { localId }, deciders } = circle;
   const isDecider = deciders.includes(localId);

@@ -1,13 +1,13 @@
 /**
- * The news that a node spreads. Items are piggybacked on messages that are sent anyway, and the least often sent items
- * go first (SWIM section 4.1).
+ * The membership updates that a node spreads. They are piggybacked on messages that are sent anyway, and the least
+ * often sent updates go first (SWIM section 4.1).
  */
 
 import type { NodeId } from "../core/ids.ts";
 import { MAX_NEWS } from "./messages.ts";
 import type { News } from "./types.ts";
 
-/** How often each piece of news is sent, for each doubling of the cluster's size. */
+/** Each update is sent this many times, multiplied by about log2 of the cluster size. */
 const REPEATS_FACTOR = 3;
 
 interface Rumour {
@@ -27,7 +27,7 @@ export class Rumours {
     this.#rumours.delete(id);
   }
 
-  /** The news for the next message, `first` before all others. */
+  /** Returns the updates to attach to the next message, starting with `first` if it is given. */
   take(memberCount: number, first: News | null): News[] {
     if (this.#rumours.size === 0) return first === null ? [] : [first];
     const enough = REPEATS_FACTOR * Math.ceil(Math.log2(memberCount + 2));

@@ -36,7 +36,10 @@ function addWitnesses(member: Member, witnesses: Iterable<NodeId>): boolean {
   return member.witnesses.size > before;
 }
 
-/** Adopts the incarnation of a sender. Only an incarnation higher than the suspected one refutes a suspicion. */
+/**
+ * Records a node's incarnation number, and marks the node as alive if the number is new. Only a higher incarnation
+ * refutes a suspicion.
+ */
 export function heardOf(circle: Circle, id: NodeId, incarnation: number): void {
   const member = circle.members.get(id);
   if (member === undefined || incarnation <= member.incarnation) return;
@@ -59,7 +62,10 @@ export function learn(circle: Circle, news: News): void {
   if (hasMore || member.standing !== "suspect") become(circle, member, "suspect");
 }
 
-/** Handles a suspicion against this node: announces that the node is alive, and uses longer timeouts from now on. */
+/**
+ * Refutes a suspicion against this node by announcing a higher incarnation. Also lengthens this node's timeouts,
+ * because it may be slow itself.
+ */
 function defend(circle: Circle, { standing, incarnation }: News): void {
   if (standing === "alive" || incarnation < circle.incarnation) return;
   circle.incarnation = incarnation + 1;

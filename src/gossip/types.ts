@@ -6,7 +6,7 @@ import type { GossipMessage } from "./messages.ts";
 /** The state of a node. A suspected node can still refute the suspicion. A dead node stays dead until it comes back. */
 export type Standing = "alive" | "suspect" | "dead";
 
-/** News about a node. */
+/** A membership update: the reported state of one node. */
 export interface News {
   readonly id: NodeId;
   /**
@@ -19,10 +19,10 @@ export interface News {
   readonly witnesses: readonly NodeId[];
 }
 
-/** Times are milliseconds. */
+/** The gossip settings of one node. All times are in milliseconds. */
 export interface GossipConfig {
   readonly localId: NodeId;
-  /** Higher than in this node's last process. */
+  /** The initial incarnation number. It must be higher than any that this node used before its restart. */
   readonly incarnation: number;
   /** How often a node pings another one. */
   readonly pingIntervalMs: number;
@@ -38,12 +38,12 @@ export const DEFAULT_TIMES = { pingIntervalMs: 200, pingTimeoutMs: 80, suspicion
 
 export type GossipEvent =
   /**
-   * `ids` are the other nodes of the cluster. `deciders` are the nodes among them that act on changes, and are
-   * therefore notified at once.
+   * Sets the membership. `ids` are the other nodes of the cluster. `deciders` are those that act on failure reports,
+   * and are therefore notified at once.
    */
   | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly deciders: readonly NodeId[] }
   | { readonly type: "message"; readonly message: GossipMessage }
-  /** Time has passed. A tick too early does no harm. */
+  /** A timer event. It is harmless if it comes too early. */
   | { readonly type: "tick" };
 
 export type GossipEffect =
@@ -52,6 +52,6 @@ export type GossipEffect =
 
 export interface GossipEffects {
   readonly effects: readonly GossipEffect[];
-  /** When to step with a tick if no event comes first; Infinity: never. */
+  /** The time at which the caller must send a "tick", unless another event comes first; Infinity if none is needed. */
   readonly nextDeadlineMs: number;
 }

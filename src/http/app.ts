@@ -1,4 +1,7 @@
-/** Puts the routes of the HTTP server together. Each part registers its own. */
+/**
+ * Assembles the routes of the HTTP server. Health, metrics, REST, the schema registry and the dashboard each register
+ * their own.
+ */
 
 import { Hono } from "hono";
 import type { Address } from "../platform/network/network.ts";

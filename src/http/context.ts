@@ -38,7 +38,7 @@ interface CommonContext {
   /** Aborts when the server starts to stop; streaming responses end then. */
   readonly stopping: AbortSignal;
   readonly load: HttpLoad;
-  /** The recorded past for the dashboard's charts; empty when the node has just started. */
+  /** Returns the recorded metrics history for the dashboard's charts; empty when the node has just started. */
   past(): Past;
 }
 
@@ -47,7 +47,7 @@ export interface RemoteContext extends CommonContext {
   readonly schemas: SchemaFinder;
 }
 
-/** REST and the dashboard run in both contexts. */
+/** The context of the REST API and the dashboard, which run either inside a node or in `sluice dashboard`. */
 export type ConsoleContext = HttpContext | RemoteContext;
 
 /** The context of a node. */
@@ -64,6 +64,6 @@ export interface HttpContext extends CommonContext {
    * samples.
    */
   live(): Promise<LiveSnapshot>;
-  /** The failure laboratory of `sluice demo`; null on every real node. */
+  /** Controls the failure injection of `sluice demo`; null on every real node. */
   readonly demo: DemoControl | null;
 }

@@ -1,11 +1,11 @@
-/** The actions of a demo cluster's failure laboratory. `sluice demo` implements it; real nodes have none. */
+/** The interface for injecting failures into a demo cluster. Only `sluice demo` implements it. */
 
 /** The actions on a node of the demo cluster. */
 export type DemoAction = "fence" | "unfence" | "stop" | "start" | "restart" | "kill" | "isolate" | "heal";
 
 /**
- * A node of the demo cluster, as seen by the code that starts and stops it. This view is correct even when the cluster
- * does not know the node's state.
+ * A node of the demo cluster, as seen by the code that starts and stops it. This state is accurate even when the
+ * cluster itself has not noticed a change.
  */
 export interface DemoNode {
   readonly id: number;
@@ -14,7 +14,7 @@ export interface DemoNode {
   readonly isIsolated: boolean;
   /** The URL of its HTTP server; null when it has none or is stopped. */
   readonly httpUrl: string | null;
-  /** The possible actions now. */
+  /** The actions that are possible in the node's current state. */
   readonly actions: readonly DemoAction[];
 }
 

@@ -13,7 +13,7 @@ import { anybody, type SentHandler } from "./sender.ts";
 
 /** The loaders of the routes. Each loader is called when its routes are first needed. */
 export interface Apps {
-  /** Health and metrics. */
+  /** Loads only the health and metrics routes. */
   readonly probes: () => Promise<App>;
   readonly all: () => Promise<App>;
 }
@@ -24,7 +24,7 @@ export interface GateLimits {
   readonly maxRequests: number;
 }
 
-/** Bytes that the headers take, as HTTP/1.1 writes them. */
+/** Returns the size of the headers in bytes, in HTTP/1.1 format. */
 function headerBytes(headers: Headers): number {
   let total = 0;
   for (const [name, value] of headers) total += name.length + value.length + 4;
@@ -36,11 +36,11 @@ function isProbe({ url }: Request): boolean {
   return /^\/(metrics|health)(\/|$)/.test(pathOf(url));
 }
 
-/** The counters of a gate. */
+/** The request and response counters of the HTTP server. */
 export class HttpCounters {
   /** Requests in progress, except those with a streaming response. */
   active = 0;
-  /** The number of responses by the first digit of their status. */
+  /** The number of responses per status class, indexed by the first digit of the status code. */
   readonly answers = new Float64Array(6);
 }
 
@@ -70,15 +70,16 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       new Request(request.url, { headers: request.headers }),
       sentBy,
     );
-    // Cancels the body, because a stream would occupy its slot until it ends.
+    // Cancels the body of the GET response, because HEAD does not send it and an open stream would keep its concurrency
+    // slot.
     await body?.cancel();
     return new Response(null, { status, headers });
   };
   return async (request, info) => {
     let response: Response;
     const isFull = counters.active - load.awaitedBodies >= limits.maxRequests;
-    // Probes pass even when the node is full. An overloaded node is still healthy, and an orchestrator must not restart
-    // it.
+    // Health and metrics requests bypass the concurrency limit. An overloaded node is still healthy, and an
+    // orchestrator must not restart it.
     if (isFull && !isProbe(request)) response = refuse(tooBusy(limits), request);
     else {
       counters.active++;

@@ -7,14 +7,17 @@ import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { PlainSteps } from "../core/work/steps.ts";
 
 /**
- * Lists are serialized in steps down to this nesting depth. It covers a response with topics, and topics with
- * partitions.
+ * JSON is serialized incrementally down to this nesting depth. That is deep enough for a list of topics with their
+ * lists of partitions.
  */
 const LEVELS = 4;
 
 /** The chunk size of a long response. */
 export const CHUNK_BYTES = 65_536;
-/** How much of a long string is converted at a time; a multiple of 3, for base64. */
+/**
+ * The number of bytes of a long string that are converted at a time. It is a multiple of 3, so that the base64 parts
+ * need no padding.
+ */
 const PART_BYTES = 49_152;
 
 /**
@@ -23,7 +26,7 @@ const PART_BYTES = 49_152;
  */
 export class LongString {
   readonly bytes: Uint8Array;
-  /** Otherwise the bytes are UTF-8. */
+  /** Whether the bytes are written as base64. If false, they are UTF-8 text. */
   readonly isBase64: boolean;
 
   constructor(bytes: Uint8Array, { isBase64 }: { readonly isBase64: boolean }) {
@@ -52,7 +55,7 @@ export function sizeOf(piece: Piece): number {
   return piece instanceof LongString ? piece.bytes.length : Buffer.byteLength(piece);
 }
 
-/** The bytes of the pieces, in chunks that are created on demand. */
+/** Encodes the pieces of a response as byte chunks, lazily. */
 export function* chunksOf(pieces: Iterable<Piece>): Generator<Uint8Array<ArrayBuffer>, void> {
   let text = "";
   for (const piece of pieces) {
@@ -75,24 +78,27 @@ export function jsonText(value: unknown): string {
   return `${printExact(value)}\n`;
 }
 
-/** A short JSON answer. */
+/** Creates a JSON response for a small value. */
 export function jsonAnswer(value: unknown, status = 200): Response {
   return new Response(jsonText(value), { status, headers: { "content-type": "application/json" } });
 }
 
-/** {@link jsonText} for plain data that may be long. */
+/** Like {@link jsonText}, but yields between list items, for plain data that may be large. */
 export function* jsonTextSteps(value: object): PlainSteps<string> {
   return `${(yield* jsonPieceSteps(value)).join("")}\n`;
 }
 
-/** The JSON of plain data that may also have {@link LongString} and `WrittenJson` in it. */
+/**
+ * Serializes plain data to JSON pieces, yielding between list items. The data may also contain {@link LongString} and
+ * `WrittenJson` values.
+ */
 export function* jsonPieceSteps(value: object): PlainSteps<Piece[]> {
   const pieces: Piece[] = [];
   yield* write(value, LEVELS, pieces);
   return pieces;
 }
 
-/** A step for each item of a list. */
+/** Appends the JSON of `value` to `pieces`, and yields after each list item. */
 function* write(value: unknown, levels: number, pieces: Piece[]): PlainSteps<void> {
   if (Array.isArray(value) && levels > 0) {
     pieces.push("[");
@@ -125,7 +131,7 @@ function hasLongString(fields: object): boolean {
   return false;
 }
 
-/** Other objects have their own serialization, for example numbers that keep all their digits. */
+/** Returns whether `value` is a plain object. Class instances, such as exact numbers, have their own serialization. */
 function isPlain(value: unknown): value is object {
   return typeof value === "object" && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }

@@ -32,8 +32,8 @@ export function httpAddress(config: BrokerConfig): Address | null {
 }
 
 /**
- * Whether the config lets the system choose every port. In that case HTTP does not take 8080 either, so that it stays
- * free for other programs, such as the program under test.
+ * Returns whether all listeners use port 0 and `http.listen` is not set. HTTP then also takes a free port, so that 8080
+ * stays available for other programs, such as the one under test.
  */
 function asksForFreePorts(config: BrokerConfig): boolean {
   return !config.statics.has("http.listen") && config.get("listeners").every((one) => /:0$/.test(one));

@@ -11,21 +11,23 @@ import { Problem } from "./rest/problem.ts";
 
 /** Bodies and responses below this size in bytes are not limited. */
 export const FREE_BYTES = 65_536;
-/** How long a client may stop reading its response while other requests need the memory, in milliseconds. */
+/**
+ * If a client reads nothing for this many milliseconds while other requests need the memory, its response is aborted.
+ */
 const STALLED_MS = 5_000;
 
-/** The memory of one body or response. */
+/** The memory reserved for one request body or response. */
 interface Holding {
   bytes: number;
   /** The time of the last progress, in monotonic milliseconds. */
   movedMs: number;
-  /** Aborts a response that the client does not read; null for a body, which has its own timeout. */
+  /** Aborts a response that the client does not read. Null for a request body, which has its own timeout. */
   readonly giveUp: (() => void) | null;
 }
 
-/** The memory of a body that comes in. */
+/** The memory reservation of an incoming request body. */
 export interface BodyMemory {
-  /** Adds bytes to the size. */
+  /** Increases the reservation by `bytes`. */
   grow(bytes: number): void;
   release(): void;
 }
@@ -119,7 +121,7 @@ export class HttpLoad {
         );
         if (value === undefined) return controller.close();
         controller.enqueue(value);
-        // The next pull waits for this pause. Otherwise a client that reads fast would block all other work.
+        // Pauses before the next chunk. Otherwise a client that reads fast would block all other work.
         return pause?.();
       },
       cancel: () => {

@@ -37,7 +37,7 @@ export async function loadApp(context: HttpContext): Promise<App> {
   const { createApp } = await import("./app.ts");
   const app = createApp(context);
   await timers.yield();
-  // The first match compiles the expressions of all routes.
+  // Warms up the router, because its first match compiles the regular expressions of all routes.
   app.router.match("GET", "/");
   await timers.yield();
   return app;

@@ -1,4 +1,4 @@
-/** Tiered storage (KIP-405). */
+/** The broker configs for tiered storage (KIP-405). */
 
 import { boolean, double, int, list, long, LONG_MAX, secret, text } from "../definition.ts";
 import { containerUrl, endpointUrl, storageUrl } from "../changes/rules.ts";

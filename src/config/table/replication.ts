@@ -1,4 +1,4 @@
-/** Replicas, leadership and the life of brokers in a cluster. */
+/** The broker configs for replication, leader election, and broker registration and heartbeats. */
 
 import { boolean, int, long, text } from "../definition.ts";
 import { aboveZero } from "../changes/rules.ts";

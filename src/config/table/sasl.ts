@@ -1,4 +1,4 @@
-/** SASL logins. */
+/** The broker configs for SASL authentication. */
 
 import { boolean, choice, double, int, javaClass, list, long, secret, short, text } from "../definition.ts";
 

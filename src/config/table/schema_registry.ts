@@ -1,4 +1,4 @@
-/** The schema registry. */
+/** The broker configs for the schema registry. */
 
 import { boolean, choice, list, long, short } from "../definition.ts";
 

@@ -5,11 +5,11 @@
 
 import type { ControllerContext } from "../context.ts";
 
-/** How long to wait for slow brokers, so that one that hangs does not hold up the others. */
+/** The maximum wait for slow brokers, so that one hanging broker cannot delay responses for long. */
 const MAX_WAIT_MS = 100;
 const CHECK_INTERVAL_MS = 2;
 
-/** Resolves when every unfenced broker has the current metadata, or after a short time. */
+/** Resolves when every unfenced broker has the current metadata, or after `MAX_WAIT_MS`. */
 export async function untilBrokersKnow({ quorum, platform }: ControllerContext): Promise<void> {
   const { image } = quorum;
   const deadlineMs = platform.clock.monotonicMs() + MAX_WAIT_MS;

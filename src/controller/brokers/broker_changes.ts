@@ -1,4 +1,7 @@
-/** The records for brokers that register, leave or stop: their registration, and every partition that this affects. */
+/**
+ * Builds the metadata records for a broker that registers, leaves or stops. They update its registration and all
+ * affected partitions.
+ */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import type { BrokerImage, PartitionImage, TopicImage } from "../../metadata/image.ts";
@@ -10,21 +13,24 @@ import { cancelReassignment } from "../partitions/reassignment.ts";
 
 /** The effects of a broker change on partitions. */
 interface BrokerEvent {
-  /** The broker leaves every ISR and leads nothing. */
+  /** A broker that leaves every ISR and loses all its leaderships. */
   readonly removed?: NodeId;
-  /** The broker does not come back, so replicas are no longer moved to it. */
+  /** Whether the removed broker is gone permanently. If so, reassignments that add replicas to it are cancelled. */
   readonly unregistered?: boolean;
-  /** The broker may lead again. */
+  /** A broker that may become a leader again. */
   readonly added?: NodeId;
-  /** The broker stopped without flushing: it leaves every ISR, and may lack acknowledged records (KIP-966). */
+  /** A broker that stopped without flushing. It leaves every ISR, and may lack acknowledged records (KIP-966). */
   readonly unclean?: NodeId;
-  /** The broker is stopping: other in-sync replicas take over leadership where possible. */
+  /** A broker that is shutting down. Other in-sync replicas take over its leaderships where possible. */
   readonly stopping?: NodeId;
 }
 
 type RegistrationChange = Extract<MetadataRecordDraft, { type: "BrokerRegistrationChangeRecord" }>;
 
-/** The record that changes the registration of a broker; 1 means yes, -1 no. */
+/**
+ * Builds the record that changes a broker's registration. In the field `fenced`, 1 fences, -1 unfences and 0 changes
+ * nothing.
+ */
 export function registrationChange(
   { id, epoch }: BrokerImage,
   change: Partial<RegistrationChange["data"]>,
@@ -33,7 +39,7 @@ export function registrationChange(
   return { type: "BrokerRegistrationChangeRecord", data };
 }
 
-/** The broker missed its heartbeats or asked to be fenced. */
+/** Returns the records that fence a broker, after it has missed its heartbeats or has requested fencing. */
 export function fenceBroker(view: ClusterView, broker: BrokerImage): MetadataRecordDraft[] {
   return [
     ...partitionChanges(view, { removed: broker.id }, (partition) => partition.isr.includes(broker.id)),
@@ -41,7 +47,10 @@ export function fenceBroker(view: ClusterView, broker: BrokerImage): MetadataRec
   ];
 }
 
-/** The broker has caught up: it may lead partitions without a leader. */
+/**
+ * Returns the records that unfence a broker that has caught up. The broker may then lead partitions that have no
+ * leader.
+ */
 export function unfenceBroker(view: ClusterView, broker: BrokerImage): MetadataRecordDraft[] {
   return [
     registrationChange(broker, { fenced: -1 }),
@@ -49,15 +58,17 @@ export function unfenceBroker(view: ClusterView, broker: BrokerImage): MetadataR
   ];
 }
 
-/** The broker wants to stop: other brokers take over the leadership of its partitions. */
+/** Returns the records that start a controlled shutdown. Other brokers take over the leaderships of `broker`. */
 export function beginControlledShutdown(view: ClusterView, broker: BrokerImage): MetadataRecordDraft[] {
   return [registrationChange(broker, { inControlledShutdown: 1 }), ...leavePartitions(view, broker)];
 }
 
 /**
- * A stopping broker hands over the partitions that no longer need it. It stays in the ISR until it is fenced, and
- * fencing waits for a heartbeat from each new leader. The reason: a new leader may just have lost power, and then only
- * the stopping broker has all records. Kafka removes the broker from the ISR at once, and loses these records.
+ * Returns the records that move leaderships away from a stopping broker, for the partitions that no longer need it.
+ *
+ * The broker stays in the ISR until it is fenced, and fencing waits for a heartbeat from each new leader. This is
+ * because a new leader may just have lost power, and then only the stopping broker has all records. Kafka removes the
+ * broker from the ISR at once, and loses these records.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -68,9 +79,9 @@ export function leavePartitions(view: ClusterView, { id }: BrokerImage): Metadat
 }
 
 /**
- * Whether a stopping broker may leave the ISR of a partition. If the ISR would become smaller than
- * min.insync.replicas while other replicas are catching up, as in a rolling restart, it waits for them. Kafka does
- * not wait, and producers with acks=all must retry until the others are back.
+ * Returns whether a stopping broker may leave the ISR of a partition. The broker must wait if the ISR would drop below
+ * min.insync.replicas while other replicas are still catching up, as in a rolling restart. Kafka does not wait, so
+ * there producers with acks=all must retry until the other replicas are back.
  */
 function canDoWithout(view: ClusterView, topic: TopicImage, partition: PartitionImage, id: NodeId): boolean {
   const { isr, replicas, leader } = partition;
@@ -91,7 +102,7 @@ export function unregisterBroker(view: ClusterView, broker: BrokerImage): Metada
   ];
 }
 
-/** The state that a new process of a broker takes over from its predecessor. */
+/** The facts about a restarted broker that decide whether its replicas may have lost records. */
 export interface Successor {
   /** Whether the previous process flushed all acknowledged records. */
   readonly stoppedCleanly: boolean;
@@ -123,7 +134,10 @@ export function replaceIncarnation(
   ];
 }
 
-/** Directories of the broker have failed: their replicas no longer lead or follow (KIP-858). */
+/**
+ * Returns the records that take a broker's failed log directories offline. Replicas in them leave the ISR and lose
+ * leadership (KIP-858).
+ */
 export function takeDirectoriesOffline(
   view: ClusterView,
   broker: BrokerImage,
@@ -141,7 +155,10 @@ export function takeDirectoriesOffline(
   ];
 }
 
-/** Replicas on a nearly full disk lead and stay in the ISR only when no other in-sync replica has space. */
+/**
+ * Returns the records that remove a broker's replicas on nearly full disks from the ISR. A replica stays if no other
+ * in-sync replica has free space.
+ */
 export function leaveFullDirectories(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
     view,

@@ -17,11 +17,14 @@ interface Session {
   fenced: boolean;
   /** The offset up to which the broker has applied the metadata log. */
   metadataOffset: number;
-  /** The offset that the other brokers must have applied before this broker may stop; -1 when it is not stopping. */
+  /**
+   * The metadata offset that the other brokers must have applied before this broker may stop; -1 when it is not
+   * stopping.
+   */
   shutdownOffset: number;
-  /** Directories on slow disks. */
+  /** The log directories that the broker has reported as slow. */
   slowLogDirs: readonly Uuid[];
-  /** Whether a new process of the broker wants to replace this one. */
+  /** Whether the broker has restarted and its new process is trying to register. */
   isReturning: boolean;
 }
 
@@ -29,7 +32,8 @@ export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
   /**
-   * The log end offset at the time when the broker's leaderships were moved away; -1 when the broker is not stopping.
+   * The end offset of the metadata log when the broker's leaderships were moved away; -1 when the broker is not
+   * stopping.
    */
   readonly shutdownOffset: number;
 }
@@ -42,7 +46,7 @@ export class BrokerHeartbeats {
     this.#sessionTimeoutMs = sessionTimeoutMs;
   }
 
-  /** Starts over: every broker gets a full session timeout to find the new controller. */
+  /** Resets all sessions, so that every broker gets a full session timeout to find the new controller. */
   reset(brokers: Iterable<BrokerImage>, nowMs: number): void {
     this.#sessions.clear();
     for (const broker of brokers) this.register(broker, nowMs, false);
@@ -94,7 +98,10 @@ export class BrokerHeartbeats {
     return nowMs < this.heardMs(broker) + this.#sessionTimeoutMs;
   }
 
-  /** When a broker's registered process last sent a request to this controller; -Infinity for never. */
+  /**
+   * Returns the time of the last request from a broker's registered process, or -Infinity if this controller has
+   * received none.
+   */
   heardMs({ id, epoch }: Pick<BrokerImage, "id" | "epoch">): number {
     const session = this.#sessions.get(id);
     return session?.isSeen === true && session.epoch === epoch ? session.lastContactMs : -Infinity;
@@ -108,26 +115,28 @@ export class BrokerHeartbeats {
     session.fenced = true;
   }
 
-  /** Unfenced brokers whose last request came at `sinceMs` or before. */
+  /** Returns the unfenced brokers that have sent no request after `sinceMs`. */
   silentSince(sinceMs: number): NodeId[] {
     return [...this.#sessions]
       .filter(([, { fenced, lastContactMs }]) => !fenced && lastContactMs <= sinceMs)
       .map(([id]) => id);
   }
 
-  /** Unfenced brokers whose session has timed out. */
+  /** Returns the unfenced brokers whose session has timed out. */
   expired(nowMs: number): NodeId[] {
     return this.silentSince(nowMs - this.#sessionTimeoutMs);
   }
 
-  /** Extends the sessions of all silent brokers by a time in which no request could arrive. */
+  /**
+   * Extends all sessions by `durationMs`, a period in which the controller was paused and could not receive heartbeats.
+   */
   forgive(durationMs: number, nowMs: number): void {
     for (const session of this.#sessions.values()) {
       session.lastContactMs = Math.min(nowMs, session.lastContactMs + durationMs);
     }
   }
 
-  /** The broker was fenced without having requested it. */
+  /** Marks a broker's session as fenced, when the controller fences the broker on its own initiative. */
   fence(id: NodeId): void {
     const session = this.#sessions.get(id);
     if (session !== undefined) session.fenced = true;
@@ -141,18 +150,23 @@ export class BrokerHeartbeats {
     return this.#others(id).every(({ isSeen }) => isSeen);
   }
 
-  /** A new process of a broker wants to register. */
+  /** Records that a restarted process of broker `id` is trying to register. */
   noteReturn(id: NodeId): void {
     const session = this.#sessions.get(id);
     if (session !== undefined) session.isReturning = true;
   }
 
-  /** Whether every other unfenced broker is known to be alive or coming back. */
+  /**
+   * Returns whether every unfenced broker other than `id` has contacted this controller or is trying to register again.
+   */
   knowsOthers(id: NodeId): boolean {
     return this.#others(id).every(({ isSeen, isReturning }) => isSeen || isReturning);
   }
 
-  /** Whether every other unfenced broker knows that a stopping broker leads nothing any more. */
+  /**
+   * Returns whether all other unfenced brokers have applied the records that moved the leaderships away from the
+   * stopping broker `id`.
+   */
   othersKnowOfShutdown(id: NodeId): boolean {
     const shutdownOffset = this.#sessions.get(id)?.shutdownOffset ?? -1;
     return this.#others(id).every(({ metadataOffset }) => metadataOffset >= shutdownOffset);

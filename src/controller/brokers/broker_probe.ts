@@ -1,7 +1,9 @@
 /**
- * Detects whether the process of a registered broker has ended. Kafka waits for the session timeout of a killed broker,
- * nine seconds by default. But the broker's machine refuses connections to its port at once. A refused connection is
- * proof, and the broker is fenced. Any other result proves nothing, and the session timeout decides (KIP-631).
+ * Detects quickly that the process of a registered broker has ended, by connecting to its port.
+ *
+ * Kafka waits for the session timeout of a killed broker, nine seconds by default. But the broker's machine refuses
+ * connections to the port at once. So the controller fences a broker as soon as a connection is refused. Any other
+ * result proves nothing, and the session timeout applies (KIP-631).
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -31,7 +33,7 @@ interface Watched {
 
 export class BrokerProbes {
   readonly #controller: ControllerContext;
-  /** The connections of the brokers' heartbeats. */
+  /** The connection on which each broker sends its heartbeats. */
   readonly #watched = new Map<NodeId, Watched>();
   /** Brokers that are being probed. */
   readonly #suspects = new Set<NodeId>();
@@ -41,7 +43,7 @@ export class BrokerProbes {
     this.#controller = controller;
   }
 
-  /** A new active controller has no heartbeats yet, so it probes every unfenced broker. */
+  /** Probes every unfenced broker, because a newly active controller has not received any heartbeats yet. */
   start(): void {
     for (const broker of this.#controller.quorum.image.brokers.values()) {
       if (!broker.fenced) this.suspect(broker.id);
@@ -66,22 +68,25 @@ export class BrokerProbes {
     if (!connection.closed) this.#watched.set(id, { connection, forget });
   }
 
-  /** Remembers the connection of a registration, on which the heartbeats will follow. */
+  /** Watches the connection on which a broker has registered, because its heartbeats will use the same connection. */
   onRegistered(id: NodeId, connection: ConnectionInfo): void {
     this.onHeartbeat(id, connection);
     if (connection.closed) this.suspect(id);
   }
 
-  /** Whether a broker has an open connection to this controller. The connection of its `rival` does not count. */
+  /**
+   * Returns whether broker `id` has an open connection to this controller. Ignores `rival`, the connection of another
+   * process that is registering with the same id.
+   */
   isConnected(id: NodeId, rival: ConnectionInfo): boolean {
     const watched = this.#watched.get(id);
     return watched !== undefined && watched.connection !== rival;
   }
 
   /**
-   * Whether a connected broker may be replaced by a rival process with the same address and directories. True when the
-   * broker's connection closes, or when the broker misses heartbeats while the rival waits. The second check is needed
-   * because the controller may not see the connection close if the network also fails.
+   * Decides whether a new process (`rival`) may replace a connected broker that has the same address and directories.
+   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. Heartbeats are checked
+   * too, because after a network failure the controller may never see the connection close.
    */
   async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;

@@ -1,9 +1,11 @@
-/** Fences brokers without a heartbeat for `broker.session.timeout.ms` (KIP-631). */
+/** Fences brokers that have sent no heartbeat for `broker.session.timeout.ms` (KIP-631). */
 
 import type { Timer } from "../../platform/platform.ts";
 import type { ControllerContext } from "../context.ts";
 
-/** How often sessions are checked: often enough to notice a pause of this process. */
+/**
+ * The number of checks per session timeout. Frequent checks let the controller notice when its own process was paused.
+ */
 const CHECKS_PER_SESSION = 6;
 
 export class SessionWatch {

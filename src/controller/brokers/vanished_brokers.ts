@@ -1,9 +1,10 @@
 /**
- * Fences brokers that have vanished: the machine has lost power or network, or the process is frozen, so its
- * connections stay open but silent. Kafka waits for the session timeout, nine seconds by default. Here, most of the
- * other nodes report that they cannot reach the broker. If the active controller receives nothing from the broker
- * either, it fences the broker at once. Every live broker fetches metadata at least twice a second, so silence is
- * noticed soon.
+ * Fences brokers that have vanished without closing their connections, because of a power loss, a network failure or a
+ * frozen process.
+ *
+ * Kafka waits for the session timeout, nine seconds by default. Sluice fences a broker as soon as most other nodes
+ * report it as unreachable and the active controller receives nothing from it either. Every live broker fetches
+ * metadata at least twice a second, so the controller notices silence quickly.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -18,7 +19,7 @@ export class VanishedBrokers {
   #unreachable: ReadonlySet<NodeId> = new Set();
   /** When this controller became the active one; Infinity while it is not. */
   #activeMs = Infinity;
-  /** The previous leader, which the other voters could no longer reach. */
+  /** The previous quorum leader, if the other voters replaced it because it was unreachable. */
   #formerLeader: NodeId | null = null;
   #timer: Timer | null = null;
 
@@ -38,13 +39,13 @@ export class VanishedBrokers {
     this.#timer?.cancel();
   }
 
-  /** Sets the nodes that most of the others cannot reach from now on. */
+  /** Sets the nodes that a majority of the other nodes currently report as unreachable. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     this.#unreachable = ids;
     this.#check();
   }
 
-  /** Fences the brokers that are due, and sets a timer for the next one. */
+  /** Fences the unreachable brokers that have been silent for too long, and schedules the next check. */
   #check(): void {
     this.#timer?.cancel();
     if (this.#activeMs === Infinity) return;
@@ -71,7 +72,8 @@ export class VanishedBrokers {
       if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
     }
     if (heardMs >= 0) return heardMs + this.#silenceMs;
-    // A live broker whose datagrams are lost may contact the previous leader once more before it finds this one.
+    // This controller has no request from the broker yet. Allow twice the usual silence, because a live broker may
+    // first try the previous leader. The unreachable previous leader itself is fenced at once.
     return broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs;
   }
 

@@ -74,7 +74,7 @@ function metadataPartition(request: FetchRequest, apiVersion: number) {
   return isMetadata && topic.partitions[0]?.partition === 0 ? topic.partitions[0] : undefined;
 }
 
-/** An offset and epoch in the format of the response; omitted when null. */
+/** Converts an offset and epoch to the response format. Returns undefined if `id` is missing. */
 function endOf(id: OffsetAndEpoch | null | undefined): { endOffset: number; epoch: number } | undefined {
   return id ? { endOffset: id.offset, epoch: id.epoch } : undefined;
 }

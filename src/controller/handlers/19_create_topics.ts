@@ -1,6 +1,7 @@
 /**
- * CreateTopics (19), versions 2 to 7. From version 5 on the response has the topic's configs (KIP-525), from 7 on its
- * id (KIP-516). All topics of a request become visible together. Refused ones do not affect the others.
+ * CreateTopics (19), versions 2 to 7. The response has the topic's configs from version 5 (KIP-525), and its id from
+ * version 7 (KIP-516). All topics of a request become visible together. An error for one topic does not affect the
+ * others.
  */
 
 import { createTopics, type CreateTopicsResponse } from "../../protocol/messages/19_create_topics.ts";

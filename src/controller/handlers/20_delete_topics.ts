@@ -1,6 +1,6 @@
 /**
- * DeleteTopics (20), versions 1 to 6: by name, from version 6 on also by id (KIP-516). A topic that is named twice is
- * refused; the others are deleted.
+ * DeleteTopics (20), versions 1 to 6: deletes topics by name, and from version 6 also by id (KIP-516). A topic that
+ * appears twice in a request gets an error; the other topics are still deleted.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -20,7 +20,7 @@ import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const STRICT_QUOTA_SINCE = 5;
 
-/** A topic as the request names it: by name, or by an id that is not zero. */
+/** A topic to delete, identified either by its name or by a non-zero id. */
 interface Wanted {
   readonly name: string | null;
   readonly topicId: Uuid;
@@ -62,13 +62,18 @@ function wantedTopics(request: DeleteTopicsRequest): Wanted[] {
   return [...request.topics, ...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID }))];
 }
 
-/** Clients that do not know the specific error code get the general one. */
+/**
+ * Returns the error for disabled topic deletion. Versions below 3 lack TOPIC_DELETION_DISABLED and get INVALID_REQUEST.
+ */
 function disabled({ apiVersion }: RequestContext): Refusal {
   const message = "Topic deletion is disabled.";
   return refuse(apiVersion < 3 ? ErrorCode.INVALID_REQUEST : ErrorCode.TOPIC_DELETION_DISABLED, message);
 }
 
-/** The topic that a request names, if it exists. */
+/**
+ * Looks up a requested topic. For an unknown topic, returns a string key instead, so that duplicates can still be
+ * detected.
+ */
 function targetOf(image: MetadataImage, { name, topicId }: Wanted): TopicImage | string {
   if (name !== null) return image.topics.byName.get(name) ?? `name ${name}`;
   return image.topics.byId.get(topicId) ?? `id ${topicId}`;
@@ -96,7 +101,7 @@ function unauthorized(
   return { ...wanted, name: wanted.name ?? (isShown ? name : null), ...error };
 }
 
-/** The topic to delete, by name and id, or the error. */
+/** Resolves a requested topic to its name and id, or returns the error for it. */
 function resolve(
   image: MetadataImage,
   wanted: Wanted,

@@ -31,7 +31,10 @@ export function createAclsHandler(controller: ControllerContext): Handler {
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
 }
 
-/** One ACL a step. */
+/**
+ * Validates the new ACLs and builds their records. Yields after each ACL, so that a large request does not block the
+ * event loop.
+ */
 function* plan(
   { platform }: ControllerContext,
   { image, view }: PlanPoint,

@@ -1,6 +1,6 @@
 /**
- * DescribeConfigs (32) at a controller, for `kafka-configs --bootstrap-controller` (KIP-919). A node that is only a
- * controller is a resource of type broker, too.
+ * DescribeConfigs (32) at a controller, for `kafka-configs --bootstrap-controller` (KIP-919). Controller-only nodes
+ * also use the resource type BROKER.
  */
 
 import { topicNameProblem } from "../../core/topic_names.ts";
@@ -16,7 +16,7 @@ export function describeConfigsHandler(
 ): Handler {
   return handler(describeConfigs, (request, context) => {
     const { image } = quorum;
-    // Applies this node's settings from the metadata log, as a broker would have done.
+    // Applies this node's dynamic configs from the metadata log on top of its static configs, as a broker does.
     const own = new BrokerConfig(config.statics);
     own.setClusterDefaults(brokerConfigs(image));
     own.setOverrides(brokerConfigs(image, meta.nodeId));

@@ -60,7 +60,7 @@ export function createPartitionsHandler(controller: ControllerContext): Handler 
 
 const UNAUTHORIZED = refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
 
-/** One partition a step. */
+/** Validates the request for one topic and builds the records of its new partitions. Yields after each partition. */
 function* planPartitions(
   view: ClusterView,
   request: TopicRequest,

@@ -1,4 +1,7 @@
-/** CreateDelegationToken (38), versions 1 to 3: KIP-48, and since version 3 also for other users (KIP-373). */
+/**
+ * CreateDelegationToken (38), versions 1 to 3: creates a token (KIP-48). From version 3, the owner may be another user
+ * (KIP-373).
+ */
 
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -35,7 +35,7 @@ export function incrementalAlterConfigsHandler(controller: ControllerContext): H
   });
 }
 
-/** The settings of a resource after the changes, or why they are invalid. */
+/** Applies the requested operations to a resource's settings. Returns the new settings, or an error. */
 const settingsAfter: Alter<IncrementalAlterConfigsRequest["resources"][number]> = (
   { configs },
   kind,

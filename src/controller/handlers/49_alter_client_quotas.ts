@@ -1,6 +1,6 @@
 /**
- * AlterClientQuotas (49), versions 0 and 1: sets and removes the quotas of users, client ids and addresses (KIP-546).
- * A refused entity does not affect the others.
+ * AlterClientQuotas (49), versions 0 and 1: sets and removes the quotas of users, client ids and IP addresses
+ * (KIP-546). An error for one entity does not affect the others.
  */
 
 import { mapSteps, waitFor } from "../../core/work/steps.ts";

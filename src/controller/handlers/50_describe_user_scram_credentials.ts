@@ -1,4 +1,7 @@
-/** DescribeUserScramCredentials (50), version 0, for clients of a controller (KIP-919); the same as at brokers. */
+/**
+ * DescribeUserScramCredentials (50), version 0, for clients that connect directly to a controller (KIP-919). It behaves
+ * like the broker's handler.
+ */
 
 import { describeScram } from "../../metadata/describe_scram.ts";
 import { describeUserScramCredentials } from "../../protocol/messages/50_describe_user_scram_credentials.ts";

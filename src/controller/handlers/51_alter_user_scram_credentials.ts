@@ -1,6 +1,6 @@
 /**
- * AlterUserScramCredentials (51), version 0: creates, changes and deletes SCRAM credentials (KIP-554). Clients send
- * the salted password; the stored keys are not enough to log in (RFC 5802).
+ * AlterUserScramCredentials (51), version 0: creates, changes and deletes SCRAM credentials (KIP-554). Clients send the
+ * salted password. The controller stores only keys derived from it, which are not enough to log in (RFC 5802).
  */
 
 import { mapSteps, waitFor } from "../../core/work/steps.ts";
@@ -50,7 +50,7 @@ export function alterUserScramCredentialsHandler(controller: ControllerContext):
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
 }
 
-/** A requested credential with its stored keys; null for an unknown mechanism. */
+/** Derives the keys to store from a requested salted password. `credential` is null for an unknown mechanism. */
 function withCredential(requested: AlterUserScramCredentialsRequest["upsertions"][number]) {
   const { name, mechanism: type, iterations, salt, saltedPassword } = requested;
   const mechanism = scramMechanismOfType(type);
@@ -60,7 +60,7 @@ function withCredential(requested: AlterUserScramCredentialsRequest["upsertions"
   return { name, mechanism: type, credential };
 }
 
-/** The change for one user. A request may contain only one change per user. */
+/** Builds the record for one user, or returns an error. A request may contain only one change per user. */
 function changeOf(
   deletions: readonly Deletion[],
   upsertions: readonly Upsertion[],

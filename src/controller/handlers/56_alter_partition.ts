@@ -1,7 +1,7 @@
 /**
- * AlterPartition (56), versions 2 and 3: the leader of a partition changes its ISR (KIP-497). From version 3 on the
- * request has the broker epochs of the replicas, so that a restarted replica is not confused with its predecessor,
- * which was in sync (KIP-903).
+ * AlterPartition (56), versions 2 and 3: the leader of a partition changes its ISR (KIP-497). From version 3 the
+ * request includes each replica's broker epoch. This keeps a restarted replica from joining the ISR because it was in
+ * sync before the restart (KIP-903).
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -71,7 +71,7 @@ function alterOne(
   const errorCode = staleProblem(before, request.brokerId, partition) ??
     isrProblem(view, before, members, partition);
   if (errorCode !== null) return refused(errorCode);
-  // A stopping leader hands over as soon as another replica can lead.
+  // A leader in controlled shutdown loses its leadership as soon as another replica can lead.
   const hasHeir = isr.some((id) => id !== before.leader && view.isOnline(id, before));
   const mayLead = (id: NodeId) =>
     view.isOnline(id, before, view.isActive(id) || (id === before.leader && !hasHeir));
@@ -94,7 +94,10 @@ function membersOf(partition: PartitionRequest): readonly IsrMember[] {
   return partition.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }));
 }
 
-/** The error when the leader's view of the partition is out of date. */
+/**
+ * Checks the sender and the epochs of a request against the partition's state. Returns an error code, or null if they
+ * match.
+ */
 function staleProblem(before: PartitionImage, brokerId: number, partition: PartitionRequest): number | null {
   const isAhead = partition.partitionEpoch > before.partitionEpoch ||
     partition.leaderEpoch > before.leaderEpoch;
@@ -119,11 +122,11 @@ function isrProblem(
   if (isRecovering && (ids.length > 1 || before.leaderRecoveryState !== RECOVERING)) {
     return ErrorCode.INVALID_REQUEST;
   }
-  // A stopping broker does not join the ISR, but stays in it while its partition needs it.
+  // A broker in controlled shutdown may not join the ISR, but may stay in it until it is fenced.
   const mayBeIn = (id: NodeId) =>
     view.isActive(id) || (before.isr.includes(id) && view.image.brokers.get(id)?.fenced === false);
-  // A replica may not join the ISR while its directory is unknown. It could not lead, and a reassignment would leave it
-  // as the only in-sync replica.
+  // A replica may not join the ISR if its log directory is unknown or nearly full. With an unknown directory it cannot
+  // lead, yet a reassignment could leave it as the only in-sync replica.
   const mayJoin = (id: NodeId) => view.isOnline(id, before) && !view.isFull(id, before);
   const isEligible = ({ brokerId, brokerEpoch }: IsrMember) =>
     mayBeIn(brokerId as NodeId) &&

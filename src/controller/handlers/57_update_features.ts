@@ -2,8 +2,8 @@
  * UpdateFeatures (57), versions 0 to 2: finalizes feature levels (KIP-584, KIP-778). Either all levels of a request
  * change, or none. On a failure the response has only one error, as in Apache Kafka 4.
  *
- * The quorum owns kraft.version. Raft changes that level first, provided that the rest of the request can be applied
- * (KIP-853).
+ * kraft.version is stored by the Raft layer (KIP-853). The handler first validates the whole request, then upgrades
+ * kraft.version, then writes the other levels.
  *
  * Unsafe downgrades are unsupported, as in Kafka.
  */
@@ -85,7 +85,10 @@ function ofAll({ errorCode, message }: Refusal): Refusal {
   return refuse(errorCode, text);
 }
 
-/** The record of an update; null for kraft.version, which the quorum writes itself. */
+/**
+ * Validates one feature update and returns its record, or an error. Returns null for kraft.version, which the quorum
+ * writes itself.
+ */
 function planUpdate(
   controller: ControllerContext,
   image: MetadataImage,
@@ -141,7 +144,7 @@ function kraftProblem(
   return problem === null ? null : invalid(problem);
 }
 
-/** Every node of the cluster must support the level. */
+/** Checks that every node supports a feature level. Returns the error message, or null. */
 function supportProblem(image: MetadataImage, feature: string, level: number): string | null {
   const lacks = (range: FeatureRange | undefined) =>
     level !== 0 && (range === undefined || level < range.min || level > range.max);

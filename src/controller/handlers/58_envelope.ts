@@ -19,7 +19,7 @@ import type { ControllerContext } from "../context.ts";
 
 const NOT_ACTIVE = { errorCode: ErrorCode.NOT_CONTROLLER };
 
-/** `handlers` are those of the controller. */
+/** Creates the Envelope handler, which dispatches each forwarded request to one of the controller's `handlers`. */
 export function envelopeHandler(controller: ControllerContext, handlers: readonly Handler[]): Handler {
   const apis = new HandlerTable(handlers.filter(({ api }) => forwardedApis.includes(api)));
   return handler(envelope, function* (request, context) {

@@ -1,9 +1,10 @@
 /**
- * BrokerRegistration (62), versions 0 to 4: a broker process joins the cluster, fenced, with a random incarnation id
- * (KIP-631). Its epoch is the offset of its registration. Another process with the same id is rejected while the first
- * one is alive. Unlike in Kafka, a registration in the log does not prove that a process is alive, and a dead process
- * does not block its successor. So after kill -9 a node can register again at once, without waiting for the session
- * timeout.
+ * BrokerRegistration (62), versions 0 to 4: registers a broker process, which starts fenced and has a random
+ * incarnation id (KIP-631). The broker epoch is the offset of the registration record.
+ *
+ * A second process with the same broker id is rejected while the first one is alive. Unlike Kafka, Sluice checks
+ * whether the first process is really alive. So after kill -9 a node can register again at once, without waiting for
+ * the session timeout.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -25,7 +26,10 @@ import { type ControllerContext, NOTHING, type PlanPoint } from "../context.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";
 
 export function brokerRegistrationHandler(controller: ControllerContext): Handler {
-  /** The last logged refusal of each broker, because refused brokers retry ten times a second. */
+  /**
+   * The last registration error logged for each broker. Rejected brokers retry ten times a second, so repeats are not
+   * logged.
+   */
   const told = new Map<NodeId, string>();
   return handler(brokerRegistration, async (request, { connection }) => {
     const id = request.brokerId as NodeId;
@@ -47,13 +51,13 @@ export function brokerRegistrationHandler(controller: ControllerContext): Handle
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });
 }
 
-/** The registered process with the same id: its epoch, and whether it has ended. */
+/** The previously registered process with the same broker id: its epoch, and whether it has ended. */
 interface Predecessor {
   readonly epoch: number;
   readonly isGone: boolean;
 }
 
-/** Resolves with the broker's epoch. */
+/** Registers a broker process. Resolves with its new broker epoch, or with an error. */
 async function register(
   controller: ControllerContext,
   request: BrokerRegistrationRequest,
@@ -64,7 +68,8 @@ async function register(
     await untilOthersAreKnown(controller, request, { connection, untilMs });
     const predecessor = await examinePredecessor(controller, request, connection);
     const outcome = await controller.write<number | null>((at) => {
-      // A closed connection means that the sender may have ended. Its request must not replace a newer process.
+      // Rejects the request if its connection has closed. The sender may have exited, and must not replace a newer
+      // process.
       if (connection.closed) {
         return refuse(
           ErrorCode.DUPLICATE_BROKER_REGISTRATION,
@@ -79,7 +84,7 @@ async function register(
       const brokerEpoch = at.baseOffset + records.length - 1;
       const id = request.brokerId as NodeId;
       const before = at.image.brokers.get(id);
-      // The same process only updates its registration.
+      // A new process starts fenced. A process that registers again keeps its fencing state.
       const fenced = before?.incarnationId !== request.incarnationId || before.fenced;
       controller.heartbeats.register({ id, epoch: brokerEpoch, fenced }, at.nowMs);
       return { records, result: brokerEpoch };
@@ -94,9 +99,10 @@ const DISCOVERY_TIMEOUT_MS = 2_000;
 const CHECK_INTERVAL_MS = 10;
 
 /**
- * Delays the registration of a process that has all records, until a newly active controller knows which brokers are
- * alive. A registration briefly removes the broker's replicas from the ISR, and the other in-sync replicas may be on
- * dead brokers. In that case only this process has the records, and the controller must remember that.
+ * Delays the registration of a cleanly restarted broker until a newly active controller knows which brokers are alive.
+ *
+ * Registration briefly removes the broker's replicas from the ISR. If the other in-sync replicas are on dead brokers,
+ * only this broker has all records, and the controller must not lose that fact.
  */
 async function untilOthersAreKnown(
   controller: ControllerContext,
@@ -112,7 +118,10 @@ async function untilOthersAreKnown(
   }
 }
 
-/** Whether a process may register without leaving the ISR to brokers that may be dead. */
+/**
+ * Returns whether a registration can proceed now. A cleanly restarted broker must wait until the other brokers are
+ * known to be alive; otherwise the ISR could be left with only dead brokers.
+ */
 function areOthersKnown(
   { quorum, heartbeats }: ControllerContext,
   request: BrokerRegistrationRequest,
@@ -127,7 +136,10 @@ function areOthersKnown(
   return heartbeats.knowsOthers(id);
 }
 
-/** The state that a registering process takes over from its predecessor. */
+/**
+ * Returns whether a registering process has the same address as its predecessor, and whether they share a log
+ * directory.
+ */
 function inherited({ config }: ControllerContext, before: BrokerImage, request: BrokerRegistrationRequest) {
   const listener = config.get("inter.broker.listener.name");
   const [old, now] = [before, { endpoints: request.listeners }].map((one) => peerEndpoint(one, listener));
@@ -137,11 +149,15 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 }
 
 /**
- * Checks whether the registered process has ended. A running process keeps its log directory locked and its address in
- * use. So if the old heartbeat connection is closed, a new process with the same directory or the same address proves
- * that the old process has ended. If that connection still looks open, both must match, and the old process must also
- * have missed heartbeats. This is because the request may be a delayed one, from a process that ended before the
- * registered process started. Without such proof, the old address is probed.
+ * Checks whether the previously registered process of a broker has ended.
+ *
+ * A running process locks its log directory and occupies its address. So if the old heartbeat connection is closed, a
+ * new process with the same directory or address proves that the old process has ended.
+ *
+ * If that connection still looks open, the request may be a delayed one from an even older process. Then both directory
+ * and address must match, and the old process must also miss heartbeats.
+ *
+ * Without such proof, the controller probes the old address.
  */
 async function examinePredecessor(
   controller: ControllerContext,
@@ -151,7 +167,7 @@ async function examinePredecessor(
   const { quorum, probes, heartbeats, platform, isActive } = controller;
   const before = quorum.image.brokers.get(request.brokerId as NodeId);
   if (!isActive || before === undefined || before.incarnationId === request.incarnationId) return null;
-  // Yields first, because a close of the request's connection becomes visible only after this event loop turn.
+  // Yields to the event loop first, so that an already closed connection is reported as closed.
   await platform.timers.yield();
   const { epoch, id } = before;
   const isHeard = heartbeats.hasValidSession(before, platform.clock.monotonicMs());
@@ -163,8 +179,8 @@ async function examinePredecessor(
 }
 
 /**
- * The records of a registration. The offset of the last one is the broker's epoch. Null when another process has
- * registered since the predecessor was checked.
+ * Builds the records of a registration; the offset of the last record is the new broker epoch. Returns null if another
+ * process has registered since `predecessor` was checked.
  */
 function registrationRecords(
   controller: ControllerContext,
@@ -190,7 +206,8 @@ function registrationRecords(
     );
   }
   const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
-  // A broker that was unregistered may still be eligible to lead, and may have lost records since.
+  // Updates the partitions for every new process, even if the broker was unregistered. Such a broker may still be an
+  // eligible leader, and may have lost records since.
   const replaced = isSameProcess ? [] : [
     ...letIn(image, request.brokerId),
     ...replaceIncarnation(view, request.brokerId as NodeId, { stoppedCleanly, logDirs: request.logDirs }),
@@ -218,9 +235,11 @@ function registrationRecords(
 }
 
 /**
- * Whether a process that has all records of `previousEpoch` also has all records of its predecessor. The epochs can
- * differ, because the predecessor may have ended before it learned its own epoch. In that case it was never active, and
- * has only the records that it started with.
+ * Returns whether a restarted broker still has all its records, given the epoch of its last clean shutdown
+ * (`previousEpoch`).
+ *
+ * `inheritedEpoch` also counts, because the registered process may have ended before it learned its own epoch. That
+ * process was never active, so it added no records.
  */
 function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);
@@ -253,7 +272,7 @@ function isReserved(id: Uuid): boolean {
   return id.startsWith("AAAAAAAAAAAAAAAAAAAA") && id < ("AAAAAAAAAAAAAAAAAAAABk" as Uuid);
 }
 
-/** A broker must support every finalized level. */
+/** Returns an error if the broker does not support every finalized feature level, otherwise null. */
 function featureProblem(
   features: ReadonlyMap<string, number>,
   request: BrokerRegistrationRequest,

@@ -34,7 +34,8 @@ type Standing = "fenced" | "unfenced" | "stopping" | "may-stop";
 export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
   return handler(brokerHeartbeat, async (request, { connection }) => {
     const id = request.brokerId as NodeId;
-    // A delayed heartbeat of an earlier process says nothing about the current one.
+    // Ignores delayed heartbeats from an earlier process of the broker, because they do not show that the current
+    // process is alive.
     if (controller.quorum.image.brokers.get(id)?.epoch === request.brokerEpoch) {
       controller.probes.onHeartbeat(id, connection);
       controller.loads.take(id, request.loads);
@@ -57,8 +58,8 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
 }
 
 /**
- * Fast path for heartbeats that change nothing, which is most of them. The response comes from the committed state and
- * skips the queue of plans.
+ * Fast path for heartbeats that change nothing, which is most of them. Responds from the committed metadata without
+ * entering the controller's write queue. Returns null if the heartbeat needs the normal path.
  */
 function answerQuickly(
   { quorum, heartbeats, platform, isActive }: ControllerContext,
@@ -151,20 +152,23 @@ function nextStanding(
     return isFree ? "may-stop" : "stopping";
   }
   if (wantShutDown) {
-    // Waiting is useful only if another broker can take over.
+    // A controlled shutdown is useful only if another active broker can take over the leaderships.
     const hasHeirs = [...view.image.brokers.keys()].some((id) => id !== broker.id && view.isActive(id));
     return !wantFence && hasHeirs && isNeeded(view, broker.id) ? "stopping" : "may-stop";
   }
   return wantFence ? "fenced" : "unfenced";
 }
 
-/** The directories that have failed since the last heartbeat (KIP-858). */
+/**
+ * Returns the log directories that the heartbeat reports as offline but the metadata still lists as online (KIP-858).
+ */
 function newlyOffline({ logDirs }: BrokerImage, { offlineLogDirs }: BrokerHeartbeatRequest): Uuid[] {
   return offlineLogDirs.filter((id) => logDirs.includes(id));
 }
 
 /**
- * Records which disks of a broker are nearly full, and removes their replicas from partitions that do not need them.
+ * Returns the records that update a broker's list of nearly full disks. Replicas on those disks leave the ISR if
+ * another in-sync replica has space.
  */
 function fullChanges(
   { view }: PlanPoint,
@@ -179,7 +183,7 @@ function fullChanges(
   return [registrationChange(broker, { fullLogDirs }), ...leaveFullDirectories(next, broker)];
 }
 
-/** The record of the cordoned directories, when they have changed (KIP-1066). */
+/** Returns the record that updates a broker's cordoned directories, or null if they are unchanged (KIP-1066). */
 function cordonChange(
   broker: BrokerImage,
   { cordonedLogDirs }: BrokerHeartbeatRequest,

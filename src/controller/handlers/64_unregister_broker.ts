@@ -1,7 +1,8 @@
 /**
- * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631). The
- * broker may register again when it starts, unless the request excludes it. A broker cannot be excluded while it holds
- * a replica of a partition that has a leader. This can happen if the broker received a replica after it was drained.
+ * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631).
+ *
+ * The broker may register again at its next start, unless the request sets `staysOut`. Such a request fails while the
+ * broker holds a replica of a partition that has a leader, for example one assigned after the broker was drained.
  */
 
 import type { NodeId } from "../../core/ids.ts";

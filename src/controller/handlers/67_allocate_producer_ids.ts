@@ -7,7 +7,7 @@ import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
 
-/** As in Kafka, so that a log looks the same. */
+/** The number of producer ids per block. It matches Kafka's, so that the metadata logs look the same. */
 const BLOCK_SIZE = 1000;
 
 export function allocateProducerIdsHandler(controller: ControllerContext): Handler {

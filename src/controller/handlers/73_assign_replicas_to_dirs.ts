@@ -1,6 +1,6 @@
 /**
- * AssignReplicasToDirs (73), version 0: a broker reports the log directories of its replicas (KIP-858), so that other
- * brokers can lead when one fails. Replicas in an offline directory leave the ISR.
+ * AssignReplicasToDirs (73), version 0: a broker reports the log directory of each replica (KIP-858). When a directory
+ * fails, the controller then knows which partitions need a new leader. Replicas in an offline directory leave the ISR.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -75,13 +75,13 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const at = partition.replicas.indexOf(broker.id);
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  // The last in-sync replica stays in the ISR and repairs itself. Waiting for an eligible replica could take long,
-  // because that replica may be offline.
+  // The last in-sync replica may not be marked as lost: it stays in the ISR and repairs its own log. Waiting for an
+  // eligible replica instead could take long, because that replica may be offline.
   const isNeeded = (partition.isr.length > 0 ? partition.isr : partition.elr).every((id) => id === broker.id);
   if (directory === LOST_DIRECTORY && isNeeded) return ErrorCode.INELIGIBLE_REPLICA;
-  // The replica's former disk is lost or not mounted, so its new log is empty. In a leaderless partition the replica
-  // must not count as a possible leader. The exception is a replica that is still eligible: it must have moved here
-  // before that disk failed, because replicas on a missing disk lose their eligibility when the broker registers.
+  // Detects a replica whose former disk is lost or not mounted. Its new log is empty, so it must not become the leader
+  // of a leaderless partition. A replica that is still eligible is an exception. Replicas on a missing disk lose
+  // eligibility when the broker registers, so this one must have moved before the disk failed.
   const isReplaced = !isDirectoryOnline(broker, partition.directories[at] ?? directory) &&
     !(view.isElrEnabled && [...partition.isr, ...partition.elr].includes(broker.id));
   if (isReplaced && partition.leader < 0) return ErrorCode.INELIGIBLE_REPLICA;

@@ -6,7 +6,7 @@ import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { clusterProblem, keyOf } from "../quorum_partition.ts";
 
-/** Removals are rare, and the request has no timeout. */
+/** A fixed timeout, because RemoveRaftVoter has no timeout field. It can be long, because removals are rare. */
 const TIMEOUT_MS = 30_000;
 
 export function removeRaftVoterHandler(controller: ControllerContext): Handler {

@@ -1,4 +1,4 @@
-/** The entries of the handler table of the controller listener, without ApiVersions, which the server adds. */
+/** The request handlers of the controller listener, except ApiVersions, which the server adds. */
 
 import type { Handler } from "../../server/handlers.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";

@@ -39,14 +39,18 @@ export class ClusterView {
     return this.#config.get("inter.broker.listener.name");
   }
 
-  /** A numeric broker config that applies to all groups; null when there is no config of that name. */
+  /**
+   * Returns the value of a numeric broker config that limits the settings of all groups, or null for an unknown `name`.
+   */
   groupBound(name: string): number | null {
     return definitionIn(brokerTable, name) === undefined
       ? null
       : Number(this.#config.get(name as "group.max.size"));
   }
 
-  /** Why this combination of remote storage settings is invalid for a topic; `before` is null for a new topic. */
+  /**
+   * Validates a topic's remote storage settings. Returns the error message, or null. `before` is null for a new topic.
+   */
   tieringProblem(
     settings: ReadonlyMap<string, string | null>,
     before: ReadonlyMap<string, string> | null,
@@ -59,7 +63,7 @@ export class ClusterView {
     return tieringProblem(this.#config.topic(set), before && this.#config.topic(before));
   }
 
-  /** The view of another image. */
+  /** Returns a view of another metadata image, with the same broker config. */
   with(image: MetadataImage): ClusterView {
     return new ClusterView(image, this.#config);
   }
@@ -113,7 +117,7 @@ export class ClusterView {
     return text === undefined ? this.#config.get(name) : text === "true";
   }
 
-  /** The records that `change` makes for partitions of the cluster, at most `max`. */
+  /** Calls `change` for each partition of the cluster and collects the records that it returns, at most `max`. */
   changes(
     change: (partition: PartitionImage, topic: TopicImage, partitionId: number) => MetadataRecordDraft | null,
     max = Infinity,
@@ -129,7 +133,7 @@ export class ClusterView {
     return records;
   }
 
-  /** The context for changes of a partition; unless given otherwise, replicas that are online may lead. */
+  /** Builds the {@link ChangeContext} of a partition. By default, any online replica is an acceptable leader. */
   partition(
     topic: TopicImage,
     partitionId: number,

@@ -1,6 +1,7 @@
 /**
- * The quota for partitions that a client creates and deletes (KIP-599). Clients that support the quota error are
- * rejected until they have tokens again. Older clients are served first and throttled afterwards.
+ * The controller mutation quota, which limits how fast a client creates and deletes partitions (KIP-599). Over the
+ * quota, newer clients get THROTTLING_QUOTA_EXCEEDED. Older clients do not know this error, so they are served first
+ * and throttled afterwards.
  */
 
 import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";
@@ -18,9 +19,9 @@ const QUOTA_EXCEEDED: Refusal = refuse(
   "The throttling quota has been exceeded.",
 );
 
-/** The quota for one request. */
+/** Charges one request against its client's mutation quota. */
 export interface MutationAllowance {
-  /** Takes tokens for partitions; returns a refusal when there are too few. */
+  /** Charges `partitions` to the quota. Returns an error if the quota is exceeded, otherwise null. */
   take(partitions: number): Refusal | null;
   /** How long the client is throttled after its response, in milliseconds. */
   readonly throttleTimeMs: number;
@@ -36,14 +37,17 @@ export class MutationQuota {
     this.meters = new TokenMeters("controller_mutation_rate", mutationWindows(config));
   }
 
-  /** Sets the quotas of a metadata image; the same map again changes nothing. */
+  /** Applies the quotas of a metadata image. Does nothing if `quotas` is the same object as last time. */
   useQuotas(quotas: QuotaMap): void {
     if (quotas === this.#quotas) return;
     this.#quotas = quotas;
     this.meters.useQuotas(quotas.values());
   }
 
-  /** `strictSince` is the first API version whose clients know the quota error. */
+  /**
+   * Returns the quota handle for one request. `strictSince` is the first API version whose clients know
+   * THROTTLING_QUOTA_EXCEEDED.
+   */
   of(context: RequestContext, strictSince: number): MutationAllowance {
     const { meters } = this;
     const clock = this.#clock;

@@ -10,7 +10,10 @@ import { machineOf } from "../../metadata/machines.ts";
 import { directoryFor, isCordoned } from "../../metadata/directories.ts";
 import { placeReplicas, type RandomBelow } from "../../placement/striped_placement.ts";
 
-/** Replicas for `count` new partitions on the registered brokers, placed on demand. */
+/**
+ * Chooses replicas for `count` new partitions among the registered brokers. The result is computed lazily, one
+ * partition at a time.
+ */
 export function place(
   view: ClusterView,
   want: { readonly count: number; readonly replicationFactor: number },
@@ -30,8 +33,8 @@ export function place(
 }
 
 /**
- * The records of new partitions, numbered from `first`, one partition per step. The first active replica of each
- * partition leads. Returns a refusal when a partition has no active replica.
+ * Builds the records of new partitions, numbered from `first`, and yields after each one. The first active replica of
+ * each partition becomes its leader. Returns an error if a partition has no active replica.
  */
 export function* newPartitions(
   view: ClusterView,
@@ -78,7 +81,7 @@ interface AssignmentRules {
   readonly current?: readonly number[];
 }
 
-/** The error in one partition's replicas, or null. */
+/** Validates a manual replica assignment for one partition. Returns the error, or null. */
 export function assignmentProblem(
   view: ClusterView,
   replicas: readonly number[],

@@ -19,7 +19,7 @@ export type Election =
   /** Also elects a replica that may lack acknowledged records, when there is no other. */
   | "unclean";
 
-/** The state beyond the partition that a change needs. */
+/** The cluster and topic information needed to change a partition. */
 export interface ChangeContext {
   readonly topicId: Uuid;
   readonly partitionId: number;
@@ -40,7 +40,7 @@ export interface PartitionTarget {
   readonly replicas?: readonly NodeId[];
   readonly adding?: readonly NodeId[];
   readonly removing?: readonly NodeId[];
-  /** The directories of the replicas as they are now, in their order (KIP-858). */
+  /** The new log directory of each current replica, in the order of the replica list (KIP-858). */
   readonly directories?: readonly Uuid[];
   readonly election?: Election;
   readonly leaderRecoveryState?: LeaderRecoveryState;
@@ -53,7 +53,7 @@ type ChangeFields = { -readonly [K in keyof ChangeDraft["data"]]: ChangeDraft["d
 
 const RECOVERING = 1;
 
-/** The record that brings `partition` to `target`, or null when nothing changes. */
+/** Builds the record that changes `partition` to `target`. Returns null if nothing changes. */
 export function partitionChange(
   partition: PartitionImage,
   target: PartitionTarget,
@@ -101,8 +101,8 @@ class PartitionChange {
   }
 
   /**
-   * When the added replicas are in sync, the old ones are removed (KIP-455). If more replicas are removed than added,
-   * all remaining replicas must be in sync.
+   * Completes a reassignment by removing the old replicas, once the added replicas are in sync (KIP-455). If more
+   * replicas are removed than added, all remaining replicas must be in sync.
    */
   #completeReassignment(): void {
     if (this.#adding.length === 0 && this.#removing.length === 0) return;
@@ -116,7 +116,10 @@ class PartitionChange {
     this.#removing = [];
   }
 
-  /** A replica that leaves an ISR below min.insync.replicas has every acknowledged record, and may lead (KIP-966). */
+  /**
+   * Updates the eligible leader replicas (KIP-966). When the ISR is below min.insync.replicas, nothing is committed, so
+   * a replica that leaves it keeps every acknowledged record and may still lead.
+   */
   #trackElr(): void {
     if (!this.#context.isElrEnabled) return;
     if (this.#hasEnoughInSync) {
@@ -134,7 +137,8 @@ class PartitionChange {
     const { leader, isUnclean } = this.#chooseLeader();
     if (leader !== this.#before.leader || isUnclean) record.leader = leader;
     if (isUnclean) {
-      // The other replicas may have records that the new leader lacks, and must truncate before they are in sync.
+      // After an unclean election only the new leader is in sync. The other replicas may have records that it lacks,
+      // and must truncate first.
       this.#isr = [leader];
       this.#elr = [];
       record.isr = this.#isr;
@@ -151,9 +155,11 @@ class PartitionChange {
   }
 
   /**
-   * Chooses a leader from the ISR, or from the eligible replicas if the ISR is empty. Prefers the current leader, and
-   * tries the fallbacks last. An in-sync replica has every record. So no eligible replica is chosen while the ISR has a
-   * member, even if that member cannot lead now.
+   * Chooses a leader, preferring the current one. Candidates are the ISR, or the eligible replicas if the ISR is empty.
+   * The fallbacks are the last known leader and then an unclean election.
+   *
+   * In-sync replicas have every record, so no eligible replica is chosen while the ISR has a member, even one that
+   * cannot lead now.
    */
   #chooseLeader(): { readonly leader: NodeId; readonly isUnclean: boolean } {
     const { isAcceptableLeader } = this.#context;
@@ -171,7 +177,10 @@ class PartitionChange {
     return any === undefined ? { leader: NO_NODE, isUnclean: false } : { leader: any, isUnclean: true };
   }
 
-  /** When no replica certainly has everything, the last leader is the best choice (KIP-966). */
+  /**
+   * Returns the last known leader if it may lead and both the ISR and the ELR are empty. No replica is then certain to
+   * have all records, and the last leader is the best choice (KIP-966).
+   */
   #lastKnownLeader(): NodeId | undefined {
     const [only, ...more] = this.#before.lastKnownElr;
     if (!this.#context.isElrEnabled || only === undefined || more.length > 0) return undefined;

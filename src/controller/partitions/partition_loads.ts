@@ -1,6 +1,6 @@
 /**
- * The sizes and traffic of partitions, for the planner of replica moves. Brokers send them with a heartbeat, only on
- * request, because they are large and rarely needed. Lost when another controller becomes active.
+ * The sizes and traffic of partitions, used to plan replica moves. Brokers add them to a heartbeat only on request,
+ * because the data is large and rarely needed. The data is kept in memory only, and is lost on a controller failover.
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
@@ -14,10 +14,10 @@ export interface PartitionLoad {
 export class PartitionLoads {
   /** Brokers that have not sent the requested loads yet. */
   readonly #asked = new Set<NodeId>();
-  /** By topic id and partition. */
+  /** The reported loads, keyed by topic id and partition index. */
   #loads = new Map<string, PartitionLoad>();
 
-  /** Requests the loads of brokers. */
+  /** Discards the stored loads and marks `brokers` as having to report new ones. */
   ask(brokers: Iterable<NodeId>): void {
     this.#loads = new Map();
     this.#asked.clear();

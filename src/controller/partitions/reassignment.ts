@@ -12,9 +12,10 @@ export function isReassigning(partition: PartitionImage): boolean {
 }
 
 /**
- * Builds the change that starts a reassignment to `replicas`, replacing any running reassignment. Replicas that the old
- * reassignment added may be the only ones with all records. So if they are in sync, or were the last in sync, they stay
- * until the new replicas are in sync.
+ * Builds the change that starts a reassignment to `replicas`, replacing any running reassignment.
+ *
+ * Replicas added by the replaced reassignment may be the only ones with all records. So those in the ISR, the ELR or
+ * the last known ELR are kept until the new replicas are in sync.
  */
 export function startReassignment(partition: PartitionImage, replicas: readonly NodeId[]): PartitionTarget {
   const { addingReplicas, isr, elr, lastKnownElr } = partition;

@@ -43,10 +43,10 @@ export interface TopicCreation {
 export class TopicCreations {
   readonly #context: CreationContext;
   readonly #names = new Set<string>();
-  /** Topic names by their metric name; built on first use. */
+  /** Topic names keyed by their form in metric names, where '.' and '_' collide. Built on first use. */
   #byCollisionKey: Map<string, string> | null = null;
   #partitionCount = 0;
-  /** The configs of topics without settings; built on first use. */
+  /** The config list returned for topics that set no configs of their own. Built on first use. */
   #defaultConfigs: TopicResult["configs"] | null = null;
 
   constructor(context: CreationContext) {
@@ -88,7 +88,7 @@ export class TopicCreations {
     };
   }
 
-  /** Configs are described once for all topics with the same settings. */
+  /** Returns a new topic's configs for the response. The result for topics without their own settings is cached. */
   #describe(settings: ReadonlyMap<string, string>): TopicResult["configs"] {
     const { config } = this.#context;
     if (settings.size > 0) return describeConfigs(config, settings);
@@ -154,7 +154,7 @@ export class TopicCreations {
     return this.#excess(count) ?? place(view, { count, replicationFactor: factor }, random);
   }
 
-  /** Refuses more partitions than a request may create. */
+  /** Returns an error if `count` more partitions would exceed the limit per request, otherwise null. */
   #excess(count: number): Refusal | null {
     if (this.#partitionCount + count <= MAX_PARTITIONS_PER_REQUEST) return null;
     return refuse(ErrorCode.POLICY_VIOLATION, "Excessively large number of partitions per request.");

@@ -1,4 +1,7 @@
-/** Converts the metadata to the planner's input, and the planner's moves to records. */
+/**
+ * Converts cluster metadata into the input of the replica balancing planner, and the planned moves into metadata
+ * records.
+ */
 
 import type { BalanceInput, BalancePartition, PartitionMove } from "../../placement/balance_plan.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -21,7 +24,7 @@ function targetReplicas({ replicas, removingReplicas }: PartitionImage): readonl
   return replicas.filter((id) => !removingReplicas.includes(id));
 }
 
-/** Builds the planner's input in steps, with the known partition loads; the last step returns the input. */
+/** Builds the input of the balancing planner, including the known partition loads. Yields after each partition. */
 export function* balanceInput(
   view: ClusterView,
   loads?: PartitionLoads,

@@ -4,7 +4,7 @@ import type { ControllerContext } from "../context.ts";
 import { isExpired } from "../delegation_tokens.ts";
 import type { UpkeepTask } from "./task.ts";
 
-/** How many are removed at once, so that the records fit into one batch. */
+/** The maximum number of tokens removed per write, so that the records fit into one batch. */
 const MAX_REMOVED_AT_ONCE = 1_000;
 
 export function expiredTokens(controller: ControllerContext): UpkeepTask {

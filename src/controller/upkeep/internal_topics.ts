@@ -21,7 +21,7 @@ const REPLICATION_CONFIGS = {
   [PROGRAM_LOGS_TOPIC]: "offsets.topic.replication.factor",
 } as const;
 
-/** Waits for brokers that start together. */
+/** The delay before replicas are added, so that brokers that start together have all registered. */
 const QUIET_MS = 2_000;
 
 export function internalTopics(controller: ControllerContext): UpkeepTask {

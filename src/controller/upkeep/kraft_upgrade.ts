@@ -37,7 +37,7 @@ export function kraftUpgrade(controller: ControllerContext): UpkeepTask {
   };
 }
 
-/** Finalizes a kraft.version; the result is null once the change is committed. */
+/** Raises kraft.version through the quorum. Resolves with null once the change is committed, or with the error. */
 export async function upgradeKRaftVersion(
   { quorum }: ControllerContext,
   kraftVersion: number,

@@ -1,8 +1,9 @@
 /**
- * Makes preferred replicas leaders again (`auto.leader.rebalance.enable`). Kafka checks every five minutes, so for most
- * of that time a restarted broker is idle and the others carry its load. Here the election also runs
- * `leader.rebalance.delay.ms` after the last preferred replica is back in sync. The delay lets a starting broker finish
- * its start, and lets all its partitions move at once.
+ * Moves leadership back to preferred replicas (`auto.leader.rebalance.enable`).
+ *
+ * Kafka checks only every five minutes, so a restarted broker can stay idle that long while the others carry its load.
+ * Sluice also runs the election `leader.rebalance.delay.ms` after the last preferred replica is back in sync. The delay
+ * lets the broker finish starting, so that all its partitions move at once.
  */
 
 import { directoryOf } from "../../metadata/directories.ts";
@@ -13,14 +14,17 @@ import type { ControllerContext } from "../context.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
 import type { UpkeepTask } from "./task.ts";
 
-/** Kafka's limit for one run. */
+/** The maximum number of elections per run, the same as in Kafka. */
 const MAX_ELECTIONS = 1_000;
 
 export function leaderBalance(controller: ControllerContext): UpkeepTask {
   const { config, heartbeats, logger } = controller;
   const isEnabled = () => config.get("auto.leader.rebalance.enable");
   return {
-    /** A preferred replica may have come back just before this controller became active. */
+    /**
+     * Runs soon after activation, because a preferred replica may have come back just before this controller became
+     * active.
+     */
     get firstMs() {
       return isEnabled() ? config.get("leader.rebalance.delay.ms") : Infinity;
     },

@@ -1,8 +1,9 @@
 /**
- * Moves replicas so that every broker has its share (`rebalance.mode`): to a new broker, or away from an unregistered
- * one. It waits until the set of brokers has not changed for a while, makes one plan, and runs a limited number of
- * moves at a time. Each is an ordinary reassignment (KIP-455) that ListPartitionReassignments shows and that can be
- * cancelled. The plan comes from balanceSteps, as in `sluice cluster balance --plan`.
+ * Balances replicas across brokers (`rebalance.mode`), moving them to a new broker or away from an unregistered one.
+ *
+ * The task waits until the set of brokers is stable, makes one plan, and runs a limited number of moves at a time. Each
+ * move is an ordinary reassignment (KIP-455): ListPartitionReassignments shows it, and it can be cancelled. The plan
+ * comes from `balanceSteps`, as in `sluice cluster balance --plan`.
  */
 
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
@@ -16,20 +17,23 @@ import { isReassigning } from "../partitions/reassignment.ts";
 import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
 import type { UpkeepTask } from "./task.ts";
 
-/** How often the `rebalance.mode` that always balances makes a new plan. */
+/** The interval between plans with `rebalance.mode=always`. */
 const CHECK_MS = 300_000;
 /** The pause between a finished move and the next one. */
 const PAUSE_MS = 100;
 /** How long to wait for the partition loads: slightly more than one heartbeat interval. */
 const LOADS_TIMEOUT_MS = 3_000;
-/** The limit of concurrent moves that only reorder replicas and copy no data. */
+/**
+ * The maximum number of moves started in one write. It limits moves that only reorder replicas, which copy no data and
+ * have no other limit.
+ */
 const MAX_REORDERED = 1_000;
 
 export class Rebalancer implements UpkeepTask {
   readonly #controller: ControllerContext;
   /** Whether a new plan is needed. */
   #isWanted = false;
-  /** Whether the loads for the next plan were requested. */
+  /** Whether the brokers were already asked to report partition sizes and traffic for the next plan. */
   #hasAsked = false;
   /** The remaining moves of the plan; null when there is no plan. */
   #plan: PartitionMove[] | null = null;
@@ -52,7 +56,7 @@ export class Rebalancer implements UpkeepTask {
       if (hasJoinedOrGone(id, image, before)) this.#isWanted = true;
     }
     if (change.brokers.size > 0 && (this.#isWanted || this.#plan !== null)) {
-      // The set of brokers has changed since the plan.
+      // Discards the current plan, because the brokers have changed since it was made.
       if (this.#plan !== null) this.#isWanted = true;
       this.#plan = null;
       this.#askLoads(image);
@@ -97,13 +101,16 @@ export class Rebalancer implements UpkeepTask {
     return NOTHING;
   }
 
-  /** Requests the loads of partitions. The plan leaves out brokers that do not respond in time. */
+  /**
+   * Asks all unfenced brokers to report partition sizes and traffic. Reports that arrive too late are not used in the
+   * plan.
+   */
   #askLoads({ brokers }: MetadataImage): void {
     this.#hasAsked = true;
     this.#controller.loads.ask([...brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id));
   }
 
-  /** Starts moves of the plan up to the limit. */
+  /** Takes the next moves from `plan` and returns their records, within `rebalance.max.concurrent.moves`. */
   #nextMoves({ view, image }: PlanPoint, plan: PartitionMove[]): MetadataRecordDraft[] {
     const running = partitionsOf(image).filter(isReassigning).length;
     let free = this.#controller.config.get("rebalance.max.concurrent.moves") - running;
@@ -144,7 +151,7 @@ export class Rebalancer implements UpkeepTask {
   }
 }
 
-/** Whether a new broker, or one without replicas, was unfenced, or a broker was unregistered. */
+/** Returns whether broker `id` has just joined (it was unfenced and has no replicas) or has just been unregistered. */
 function hasJoinedOrGone(id: NodeId, image: MetadataImage, before: MetadataImage): boolean {
   const [old, now] = [before.brokers.get(id), image.brokers.get(id)];
   if (now === undefined) return old !== undefined;

@@ -23,7 +23,8 @@ export interface UpkeepTask {
 }
 
 /**
- * Limits the total delay to this multiple of a single delay, so that constant changes cannot postpone a run for ever.
+ * Each change restarts a task's delay. The total wait is capped at this multiple of the delay, so that constant changes
+ * cannot postpone a run forever.
  */
 const MAX_DELAYS = 6;
 

@@ -1,7 +1,7 @@
 /**
- * Runs unclean leader elections for partitions that have no other replica left, if `unclean.leader.election.enable`
- * allows it (KIP-966, KAFKA-12670). Such a leader may lack records. The task runs soon after the setting changes, and
- * at intervals for partitions that had no leader at that time.
+ * Runs unclean leader elections for leaderless partitions, if `unclean.leader.election.enable` allows it (KIP-966,
+ * KAFKA-12670). A leader elected this way may lack records. The task runs right after any config change, and also
+ * periodically.
  */
 
 import { UNASSIGNED_DIRECTORY } from "../../metadata/directories.ts";
@@ -11,12 +11,12 @@ import type { ControllerContext } from "../context.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
 import type { UpkeepTask } from "./task.ts";
 
-/** Kafka's limit for one run. */
+/** The maximum number of elections per run, the same as in Kafka. */
 const MAX_ELECTIONS = 1_000;
 
 export function uncleanElections(controller: ControllerContext): UpkeepTask {
   return {
-    // The setting may have changed just before this controller became active.
+    // Runs at once, because unclean elections may have been enabled just before this controller became active.
     firstMs: 0,
     intervalMs: () => controller.config.get("unclean.leader.election.interval.ms"),
     onChange: ({ configs }) => configs.length > 0 ? 0 : null,

@@ -1,8 +1,9 @@
 /**
- * Replaces a voter that has been silent for `controller.seat.timeout.ms` with another controller. Until the voter is
- * replaced, one more failure may stop the cluster, although other nodes could vote. Applies only where controllers
- * become voters automatically; a configured list of voters does not change. When the silent voter comes back, it
- * becomes an observer and waits for its turn like any other observer.
+ * Replaces a quorum voter that has been silent for `controller.seat.timeout.ms` with another controller. Otherwise one
+ * more failure could stop the cluster, even though spare nodes could vote.
+ *
+ * This applies only when controllers become voters automatically; a configured voter list never changes. A replaced
+ * voter that comes back becomes an ordinary observer.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -12,9 +13,9 @@ import type { ReplicaProgress } from "../../raft/types.ts";
 import type { ControllerContext } from "../context.ts";
 import type { UpkeepTask } from "./task.ts";
 
-/** How many times in each timeout the voters are checked. */
+/** The number of voter checks per `controller.seat.timeout.ms`. */
 const CHECKS_PER_TIMEOUT = 10;
-/** The successor must have fetched within this time. */
+/** An observer may replace a silent voter only if it has fetched within this time. */
 const MAX_SUCCESSOR_SILENCE_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 10_000;
 
@@ -58,8 +59,8 @@ export class VoterSeats implements UpkeepTask {
   }
 
   /**
-   * Whether a voter has not fetched from this leader within the timeout. The time counts from the start of this
-   * leadership at the earliest.
+   * Returns whether a voter has not fetched from this leader within the timeout. Time before this node became the
+   * leader does not count.
    */
   #isSilent({ id, lastFetchMs }: ReplicaProgress, nowMs: number): boolean {
     const sinceMs = Math.max(lastFetchMs, this.#term.sinceMs);

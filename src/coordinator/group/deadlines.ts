@@ -28,7 +28,7 @@ interface Entry<T> {
   readonly deadline: Deadline<T>;
 }
 
-/** Below this many entries the heap is not worth tidying. */
+/** The heap is cleaned of outdated entries only when it is larger than this. */
 const MIN_TIDY_ENTRIES = 1024;
 
 export class Deadlines<T> {

@@ -30,7 +30,7 @@ export function stepDescribeGroups(shard: GroupShardState, event: RequestOf<"des
   shard.reply(event.token, { groups });
 }
 
-/** The description of a group that only has an error. */
+/** Builds the DescribeGroups result for a group that has an error. */
 export function describeError(groupId: string, errorCode: number): DescribedGroup {
   return { errorCode, groupId, groupState: "", protocolType: "", protocolData: "", members: [] };
 }
@@ -46,7 +46,8 @@ function describeMissing(groupId: string, apiVersion: number, why: string): Desc
 }
 
 function describe(group: ClassicGroup): DescribedGroup {
-  // Between generations the protocol is not yet chosen, so the members' protocol data is not final either.
+  // Reports the protocol and the members' metadata only for a stable group, because they are not final during a
+  // rebalance.
   const stable = group.state === "Stable";
   return {
     errorCode: ErrorCode.NONE,

@@ -21,19 +21,19 @@ export interface GroupTypes {
 
 export type Commit = RequestOf<"offsetCommit" | "txnOffsetCommit">;
 
-/** The time from which the retention of an offset is counted, on the wall clock. */
+/** Returns the wall-clock time at which the retention period of a committed offset starts. */
 export type RetentionStart = (value: OffsetCommitValue) => number;
 
 export const sinceCommit: RetentionStart = (value) => value.commitTimestamp;
 
-/** The checks return an error code, or NONE. */
+/** The operations common to all group types. The `check` methods return an error code, or NONE. */
 export interface Group {
   readonly type: keyof GroupTypes;
   readonly groupId: string;
   readonly state: GroupState;
   /** Null for a group that only stores offsets. */
   readonly protocolType: string | null;
-  /** The generation of a classic group. */
+  /** The group epoch; for a classic group, its generation id. */
   readonly epoch: number;
   readonly members: { readonly size: number };
   checkCommit(commit: Commit): number;
@@ -41,7 +41,10 @@ export interface Group {
   checkOffsetDelete(): number;
   /** Returns a predicate that says whether any member currently subscribes to a topic. */
   subscription(): (topic: string) => boolean;
-  /** Null while the offsets and the group do not expire. */
+  /**
+   * Returns the function that gives the start of an offset's retention period. Returns null while the group and its
+   * offsets must not expire.
+   */
   retentionStart(): RetentionStart | null;
   /** The tombstones that delete the group. Tombstones for its offsets are not included. */
   tombstones(): GroupRecord[];

@@ -101,7 +101,7 @@ export interface GroupSummary {
 export class GroupShard {
   readonly #state: GroupShardState;
 
-  /** `newUuid` gives the random part of member ids. */
+  /** Creates a shard in the loading phase. `newUuid` generates the random part of member ids. */
   constructor(config: GroupConfig, newUuid: MemberIdSource) {
     this.#state = new GroupShardState(config, newUuid);
   }
@@ -134,8 +134,8 @@ export class GroupShard {
   }
 
   /**
-   * The patterns that must be matched for this heartbeat: patterns that are new to the group, and patterns that were
-   * last matched long ago.
+   * Returns the subscription patterns that must be matched against the topic names for this heartbeat: new patterns,
+   * and those whose last match is too old.
    */
   patternsToMatch(request: ConsumerGroupHeartbeatRequest, topicsVersion: number, nowMs: number): string[] {
     return patternsToMatch(this.#state, request, { topicsVersion, nowMs });
@@ -323,7 +323,10 @@ function onDeadline(state: GroupShardState, deadline: Deadline<GroupTimer>): voi
   }
 }
 
-/** Refuses all waiting requests, so that their clients look for the new coordinator. */
+/**
+ * Fails all waiting requests with NOT_COORDINATOR, so that their clients look for the new coordinator, and clears the
+ * shard.
+ */
 function onUnload(state: GroupShardState): void {
   state.phase = "unloaded";
   const errorCode = ErrorCode.NOT_COORDINATOR;

@@ -11,38 +11,43 @@ import type { ShardMarker, ShardTransaction } from "../shard.ts";
 import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { GroupRecord } from "./types.ts";
 
-/** Called once with NONE, with the error of the log, with REQUEST_TIMED_OUT, or with NOT_COORDINATOR on unload. */
+/**
+ * Receives the result of a log append, exactly once: NONE, the log's error, REQUEST_TIMED_OUT, or NOT_COORDINATOR if
+ * the shard is unloaded.
+ */
 export type OnSettled = (errorCode: number) => void;
 
-/** An append of any coordinator. */
+/** The fields that the in-flight appends of all coordinator types share. */
 export interface PendingAppend {
   readonly appendId: number;
   readonly dueMs: number;
-  /** Called when this append has ended. */
+  /** The callbacks to call when the append is committed, fails or times out. */
   waiters: OnSettled[];
   settled: boolean;
 }
 
 export interface InFlightAppend extends PendingAppend {
-  /** The group that these records belong to; null when the group has no state except its offsets. */
+  /** The classic group that these records belong to; null for any other append. */
   readonly group: ClassicGroup | null;
   readonly records: readonly GroupRecord[];
   /**
    * Reverts the changes that assumed that the append would succeed. Called when the append fails, even after a timeout.
    */
   readonly undo?: (() => void) | undefined;
-  /** Called last, once it is known whether the records are in the log, even after a timeout. */
+  /**
+   * Called once the append is finally committed or rejected, even after a timeout. It runs after the other callbacks.
+   */
   readonly onFate?: (() => void) | undefined;
   /** The transaction that the records belong to. */
   readonly transaction?: ShardTransaction | undefined;
-  /** Instead of records. */
+  /** A transaction marker, which is appended instead of `records`. */
   readonly marker?: ShardMarker | undefined;
 }
 
 export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
-  /** Ids are consecutive, so the position of an append in the queue can be computed from its id. */
+  /** The appends in log order. Ids are consecutive, so an append's position can be computed from its id. */
   readonly #queue = new Deque<Append>();
-  /** The first append whose waiters have not timed out. */
+  /** The id of the oldest append that has not timed out. */
   #firstWaitingId = 1;
   #nextId = 1;
 
@@ -50,12 +55,15 @@ export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
     return this.#queue.size;
   }
 
-  /** When {@link giveUp} has something to do, in milliseconds; Infinity when nothing is in flight. */
+  /**
+   * The time of the next append timeout, when {@link giveUp} must be called, in milliseconds; Infinity if there is
+   * none.
+   */
   get nextDueMs(): number {
     return this.#at(this.#firstWaitingId)?.dueMs ?? Infinity;
   }
 
-  /** The append that the log will settle last, or undefined when nothing is in flight. */
+  /** The newest append that is still in flight, or undefined if there is none. */
   get last(): Append | undefined {
     for (let index = this.#queue.size - 1; index >= 0; index--) {
       const append = this.#queue.at(index);
@@ -118,7 +126,7 @@ export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
   }
 }
 
-/** Reports the result of `append` to all that wait for it, once. */
+/** Calls each waiter of `append` with `errorCode`, and clears the list so that none is called twice. */
 export function notify(append: PendingAppend, errorCode: number): void {
   const { waiters } = append;
   append.waiters = [];

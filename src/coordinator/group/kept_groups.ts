@@ -1,14 +1,16 @@
 /**
- * Streams groups (KIP-1071) that another release left in the log. They are not supported yet. Their records are kept
- * for a release that supports them, and their ids stay reserved. Kafka lets the first classic member take over the id
- * of an empty streams group; here the group must first be deleted with DeleteGroups.
+ * Preserves streams groups (KIP-1071) that another release wrote to the log. Sluice does not support them yet, but
+ * keeps their records and reserves their ids.
+ *
+ * In Kafka a classic member can take over the id of an empty streams group. In Sluice the group must first be deleted
+ * with DeleteGroups.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Commit, Group } from "./group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 
-/** The content of a record of such a group in `__consumer_offsets`; a null value is a tombstone. */
+/** A `__consumer_offsets` record of an unsupported streams group; a null value is a tombstone. */
 export interface KeptRecord {
   readonly type: "kept";
   readonly key: { readonly groupId: string };
@@ -16,7 +18,7 @@ export interface KeptRecord {
   readonly memberId: string | null;
   /** The whole key as it is in the log. */
   readonly keyBytes: Uint8Array;
-  /** The value, with its bytes dropped: only the log needs them. */
+  /** Null for a tombstone. Otherwise only a placeholder, because the value's bytes are needed only in the log. */
   readonly value: Uint8Array | null;
 }
 
@@ -28,9 +30,9 @@ export class KeptGroup implements Group {
   readonly type = "streams";
   readonly protocolType = "streams";
   readonly epoch = 0;
-  /** The members are not tracked. */
+  /** Always empty, because the members of a streams group are not tracked. */
   readonly members = { size: 0 };
-  /** Its records in the log, by the text of their keys. */
+  /** The group's records, keyed by their key bytes as a string. */
   readonly records = new Map<string, KeptRecord>();
   readonly #shard: GroupShardState;
 
@@ -45,14 +47,20 @@ export class KeptGroup implements Group {
     else this.records.set(name, record);
   }
 
-  /** Members cannot send heartbeats here, so they count as gone after one session timeout. */
+  /**
+   * The group's state. Stored members cannot send heartbeats to Sluice, so the group becomes Empty one session timeout
+   * after loading.
+   */
   get state(): "Empty" | "Stable" {
     const { now, loadedAtMs } = this.#shard;
     const hasMembers = [...this.records.values()].some(({ memberId }) => memberId !== null);
     return hasMembers && now.monotonicMs < loadedAtMs + SESSION_TIMEOUT_MS ? "Stable" : "Empty";
   }
 
-  /** Accepts only commits that name no member: to an empty group, or in a transaction. */
+  /**
+   * Accepts only commits that do not come from a member: commits to an empty group, and transactional commits without a
+   * member id.
+   */
   checkCommit({ type, request }: Commit): number {
     const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
     const isAnonymous = type === "txnOffsetCommit" && epoch === -1 && memberId === "" &&
@@ -82,7 +90,7 @@ export class KeptGroup implements Group {
   }
 }
 
-/** Applies a record that was loaded, or that the shard has committed. */
+/** Applies a loaded or newly committed record of a streams group. */
 export function applyKept(shard: GroupShardState, record: KeptRecord): void {
   const { groupId } = record.key;
   let group = shard.groupOf(groupId, "streams");

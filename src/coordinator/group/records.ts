@@ -6,7 +6,7 @@ import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/records/
 
 const GROUP_METADATA_VERSION = 3;
 const OFFSET_COMMIT_VERSION = 4;
-/** The only version with its own field for the expiry time. */
+/** The only version of the offset commit value that has an expiry timestamp. */
 const OFFSET_COMMIT_EXPIRING_VERSION = 1;
 
 /** Builds the log record of a group's state. A member that is missing from `assignments` gets an empty assignment. */

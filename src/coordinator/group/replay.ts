@@ -17,9 +17,9 @@ import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
 
 /**
- * Applies a committed record; `producerId` is -1 outside transactions. If this shard wrote the record, members and
- * generations were already updated when the record was built. Offsets and the deletion of a group take effect only
- * here.
+ * Applies a committed record; `producerId` is -1 outside transactions. Offsets and group deletions take effect only
+ * here. A classic group's members and generation are restored only during loading, because a serving shard updates them
+ * before it writes the record.
  */
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
@@ -35,7 +35,10 @@ export function applyRecord(shard: GroupShardState, record: GroupRecord, produce
   }
 }
 
-/** A group is created by its first record of any type, and deleted by the tombstone of its epoch record. */
+/**
+ * Applies a record of a consumer group. The first record of any type creates the group, and the tombstone of its epoch
+ * record deletes it.
+ */
 function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecord): void {
   const { groupId } = record.key;
   let group = shard.groupOf(groupId, "consumer");
@@ -56,7 +59,10 @@ function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecor
   }
 }
 
-/** As for a consumer group. */
+/**
+ * Applies a record of a share group. The first record of any type creates the group, and the tombstone of its epoch
+ * record deletes it.
+ */
 function applyToShareGroup(shard: GroupShardState, record: ShareGroupRecord): void {
   const { groupId } = record.key;
   let group = shard.groupOf(groupId, "share");
@@ -77,7 +83,7 @@ function applyOffset(
   producerId: Long,
 ): void {
   const { offsets, pendingOffsets } = shard;
-  // The offset was in flight while its group was deleted.
+  // Recreates the group if it was deleted while this offset commit was in flight.
   if (value !== null && shard.phase === "serving" && !shard.groups.has(key.group)) {
     shard.createGroup(key.group);
   }

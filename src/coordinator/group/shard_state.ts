@@ -29,7 +29,7 @@ import type {
   Transition,
 } from "./types.ts";
 
-/** Reasons may quote clients. */
+/** The maximum length of a logged reason for a state change, because reasons may contain text from clients. */
 const MAX_REASON_LENGTH = 300;
 /**
  * The maximum length of the client's name in a member id. It ensures that the id fits into a Kafka string even with
@@ -39,7 +39,7 @@ const MAX_NAME_LENGTH = 10_000;
 
 /** Records to append, and the callbacks for the result of the append. */
 interface AppendOptions extends Omit<InFlightAppend, "appendId" | "dueMs" | "waiters" | "settled"> {
-  /** Called when the append has ended. */
+  /** Called when the append is committed, fails or times out. */
   readonly onSettled?: OnSettled | undefined;
 }
 
@@ -51,7 +51,7 @@ export class GroupShardState {
   readonly groups = new Map<string, Group>();
   /** The time at which the log was fully loaded. */
   loadedAtMs = 0;
-  /** The topics of the cluster; null until the driver has set them. */
+  /** The topics of the cluster; null until `GroupShard.useTopics` is first called. */
   topics: TopicsImage | null = null;
   readonly offsets = new OffsetStore();
   readonly pendingOffsets = new PendingOffsets();
@@ -75,7 +75,7 @@ export class GroupShardState {
     this.newUuid = newUuid;
   }
 
-  /** The effects since the last call. */
+  /** Returns and clears the effects collected since the last call. */
   takeEffects(): Effects {
     const effects: Effects = {
       replies: this.#replies,
@@ -92,8 +92,8 @@ export class GroupShardState {
   }
 
   /**
-   * Builds the id of a new member from the client's name and a UUID. The name is truncated, because it alone may reach
-   * the length limit of an id.
+   * Builds the id of a new member from the client's name and a UUID. The name is truncated, so that the id fits into a
+   * Kafka string.
    */
   newMemberId(name: string): string {
     return `${name.slice(0, MAX_NAME_LENGTH)}-${this.newUuid()}`;
@@ -104,8 +104,8 @@ export class GroupShardState {
   }
 
   /**
-   * Responds to a request when an append has ended: with `response` if it is committed, otherwise with the result of
-   * `refuse`.
+   * Returns an append callback that responds to a request. It sends `response` if the append is committed, and
+   * otherwise the error response that `refuse` builds.
    */
   replyWhenSettled(
     token: Token,
@@ -137,8 +137,8 @@ export class GroupShardState {
   }
 
   /**
-   * Changes a consumer group through records that take effect when they are committed. `onFate` is called when the
-   * outcome of the commit is known, which may be long after `onSettled`.
+   * Appends records that change a group once they are committed, and marks the group as being written until then.
+   * `onSettled` may report a timeout early; `onFate` is called only when the append is finally committed or rejected.
    */
   write(
     groupId: string,
@@ -147,8 +147,8 @@ export class GroupShardState {
     onFate: () => void = () => {},
   ): void {
     assert(!this.isWriting(groupId), "a consumer group takes one step at a time");
-    // Requests that are already waiting must also wait for these records, because only one request at a time can change
-    // the group.
+    // Moves the group's ready requests back into the waiting queue, because only one request at a time may change the
+    // group.
     this.#writing.set(groupId, this.#ready.get(groupId) ?? new Deque());
     this.#ready.delete(groupId);
     this.append({
@@ -168,14 +168,17 @@ export class GroupShardState {
     return this.#writing.has(groupId);
   }
 
-  /** Defers a request if its group is being written. The request must not reference bytes of a buffer. */
+  /**
+   * Queues a request if its group is being written, and returns whether it did. The request must not reference a buffer
+   * that will be reused.
+   */
   defer(groupId: string, request: GroupRequest): boolean {
     const waiting = this.#writing.get(groupId);
     waiting?.pushLast(request);
     return waiting !== undefined;
   }
 
-  /** Takes a request whose group has been written. */
+  /** Removes and returns the next deferred request whose group is no longer being written. */
   takeReady(): GroupRequest | undefined {
     for (const [groupId, waiting] of this.#ready) {
       if (waiting.size === 1) this.#ready.delete(groupId);
@@ -184,7 +187,7 @@ export class GroupShardState {
     return undefined;
   }
 
-  /** Takes all requests that still wait; their groups go to another coordinator. */
+  /** Removes and returns all deferred requests, when the shard's groups move to another coordinator. */
   takeDeferred(): GroupRequest[] {
     const waiting = [...this.#ready.values(), ...this.#writing.values()].flatMap((requests) => [...requests]);
     this.#ready.clear();
@@ -226,7 +229,10 @@ export class GroupShardState {
     this.groups.set(group.groupId, group);
   }
 
-  /** Whether appends with offsets of a group may be in flight. Only classic groups count their appends. */
+  /**
+   * Returns whether offset commits of a group may be in flight. Always true for an existing non-classic group, because
+   * only classic groups count their appends.
+   */
   mayHaveAppends(groupId: string): boolean {
     const group = this.groups.get(groupId);
     return isOfType(group, "classic") ? group.appendsInFlight > 0 : group !== undefined;
@@ -262,7 +268,10 @@ export class GroupShardState {
     if (trivial) this.dropGroup(group);
   }
 
-  /** Whether the log accepts a record of this size for the group's members. Logs a message if not. */
+  /**
+   * Returns whether a group metadata record of `bytes` bytes fits into the log. If not, reports the group so that a
+   * message is logged.
+   */
   hasRoomFor(group: ClassicGroup, bytes: number): boolean {
     if (bytes <= this.config.maxRecordBytes) return true;
     this.#tooLarge.push(group.groupId);

@@ -138,7 +138,7 @@ export type GroupRequest =
   | { type: "heartbeat"; token: Token; context: GroupRequestContext; request: HeartbeatRequest }
   | { type: "leaveGroup"; token: Token; context: GroupRequestContext; request: LeaveGroupRequest }
   | { type: "offsetCommit"; token: Token; context: GroupRequestContext; request: OffsetCommitRequest }
-  /** `transaction` is the one that the offsets belong to. */
+  /** A transactional offset commit; `transaction` identifies the producer's transaction. */
   | {
     type: "txnOffsetCommit";
     token: Token;
@@ -162,16 +162,16 @@ export type GroupRequest =
   | ShareRequest
   | { type: "describeConsumerGroups"; token: Token; groupIds: readonly string[]; topics: TopicsImage };
 
-/** The requests of one type. */
+/** Selects the {@link GroupRequest} variant with the given `type`. */
 export type RequestOf<Type extends GroupRequest["type"]> = Extract<GroupRequest, { readonly type: Type }>;
 
-/** A consumer-protocol member joins, stays or leaves. */
+/** A ConsumerGroupHeartbeat request, together with the results of pattern matching. */
 export interface ConsumerHeartbeat {
   readonly type: "consumerHeartbeat";
   readonly token: Token;
   readonly context: GroupRequestContext;
   readonly request: ConsumerGroupHeartbeatRequest;
-  /** The topics of the patterns that {@link GroupShard.patternsToMatch} named. */
+  /** The matching topics of each pattern that {@link GroupShard.patternsToMatch} returned. */
   readonly matches: ReadonlyMap<string, readonly string[]>;
   /**
    * Changes whenever patterns may match different topics: after topics are created or deleted, and after permissions
@@ -194,7 +194,7 @@ export type GroupResponse =
   | LeaveGroupResponse
   | OffsetCommitResponse
   | TxnOffsetCommitResponse
-  /** Of "endTransaction". */
+  /** The response to an "endTransaction" request. */
   | { readonly errorCode: number }
   | OffsetFetchGroupResult
   | OffsetDeleteResponse
@@ -231,14 +231,17 @@ export interface Transition {
   readonly from: ClassicGroupState;
   readonly to: ClassicGroupState;
   readonly generationId: number;
-  /** Why, in a few words. */
+  /** A short reason for the state change. */
   readonly reason: string;
 }
 
-/** The effects of a step, which the driver carries out. */
+/** The output of one step of the shard: the actions that its caller must carry out. */
 export interface Effects extends ShardEffects<GroupRecord, GroupResponse> {
   readonly transitions: readonly Transition[];
-  /** Groups for which something was rejected because their record would exceed the log's size limit. */
+  /**
+   * The ids of groups whose join or assignment was rejected because the group's record would exceed the log's size
+   * limit.
+   */
   readonly tooLarge: readonly string[];
 }
 

@@ -6,7 +6,7 @@ import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import { isOfType } from "./group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 
-/** Throws an InvariantError unless all invariants of the steps hold. */
+/** Throws an InvariantError if the shard's state violates an invariant. */
 export function verifyShard(shard: GroupShardState): void {
   const inFlight = new Map<ClassicGroup | null, number>();
   for (const { group } of shard.inFlight) inFlight.set(group, (inFlight.get(group) ?? 0) + 1);

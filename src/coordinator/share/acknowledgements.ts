@@ -20,7 +20,10 @@ export interface AcknowledgementBatch {
   readonly reason?: string | null;
 }
 
-/** Whether the batches are ascending, and have the right number of known types. */
+/**
+ * Returns whether the batches are in ascending order and use only known acknowledge types, either one per batch or one
+ * per offset.
+ */
 export function isWellFormed(batches: readonly AcknowledgementBatch[], isRenewAck: boolean): boolean {
   const maxType = isRenewAck ? AcknowledgeType.RENEW : AcknowledgeType.REJECT;
   return batches.every(({ firstOffset, lastOffset, acknowledgeTypes: types }, index) =>
@@ -48,7 +51,7 @@ export function* rangesOf(batch: AcknowledgementBatch, startOffset: number): Gen
   }
 }
 
-/** Refuses a batch with offsets that were never acquired. */
+/** Returns an error if the batch has offsets that were never acquired, otherwise null. */
 export function checkKnown({ startOffset, endOffset }: Window, batch: AcknowledgementBatch): Refusal | null {
   if (batch.lastOffset < endOffset) return null;
   if (startOffset === endOffset) {
@@ -65,7 +68,9 @@ export const CHANGE_IN_FLIGHT: Refusal = invalidState(
   "The record state is invalid. The acknowledgement of delivery could not be completed.",
 );
 
-/** Refuses a range unless the member holds all its locks. */
+/**
+ * Returns an error unless `member` holds the lock of every record in the range and none of them has a pending change.
+ */
 export function checkHeld(window: Window, member: string, { first, last }: Acknowledged): Refusal | null {
   for (let index = window.indexAt(first), offset = first; offset <= last; index++) {
     const run = window.runs[index];

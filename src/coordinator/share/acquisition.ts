@@ -1,6 +1,6 @@
 /**
- * Acquires the records of one partition for one ShareFetch (KIP-932, KIP-1206). The driver reads the log at
- * {@link Acquisition.nextOffset} and offers the batches in their order, until there is no next offset.
+ * Acquires the records of one partition for one ShareFetch (KIP-932, KIP-1206). The caller reads the log at
+ * {@link Acquisition.nextOffset} and passes each batch to `offer`, until there is no next offset.
  */
 
 import type { Moment } from "../shard.ts";
@@ -8,13 +8,15 @@ import { isDueBefore } from "./delayed_records.ts";
 import { hasWaiting, RecordState, type ShareSettings } from "./types.ts";
 import { isReady, newRun, type Run, sizeOf, type Unit, type Window } from "./window.ts";
 
-/** The limits of the request. */
+/** The member that sent a ShareFetch request, and the request's limits. */
 export interface Demand {
   readonly member: string;
   readonly maxRecords: number;
   /** New ranges end at the first batch boundary after this many records. */
   readonly batchSize: number;
-  /** Mode `record_limit`. Otherwise `maxRecords` is rounded up to the end of a batch. */
+  /**
+   * True in acquire mode `record_limit`, where `maxRecords` is exact. Otherwise it is rounded up to the end of a batch.
+   */
   readonly isStrict: boolean;
 }
 
@@ -23,7 +25,7 @@ export interface OfferedBatch {
   readonly lastOffset: number;
   /** Whether the batch belongs to an aborted transaction that the group must not see. */
   readonly isAborted: boolean;
-  /** Opens the batch. Only called for groups with due times or order by key. */
+  /** Decodes the batch's records. Called only for groups that use delayed delivery or ordering by key. */
   records(): readonly OfferedRecord[];
 }
 
@@ -31,7 +33,7 @@ export interface OfferedRecord {
   readonly offset: number;
   /** A hash of the key; null without a key. */
   readonly key: number | null;
-  /** On the wall clock; -1 without a due time. */
+  /** The wall-clock time before which the record must not be delivered; -1 if it has none. */
   readonly dueMs: number;
 }
 
@@ -41,15 +43,19 @@ export interface AcquiredRange {
   readonly deliveryCount: number;
 }
 
-/** The unfinished ranges of a checkpoint must fit into one record; these limits keep them below 800 KB. */
+/**
+ * The maximum number of ranges of unfinished records. A checkpoint must fit into one log record; this limit and
+ * `MAX_BLOCKED` keep it below 800 KB.
+ */
 export const MAX_RUNS = 10_000;
 const MAX_BLOCKED = 40_000;
-/** About 250 MB. */
+/** The maximum number of delayed records tracked per share partition. That many use about 250 MB of memory. */
 const MAX_DELAYED = 20_000_000;
 
 /**
- * How many more records may be locked. Kafka applies the limit to the whole span from the start offset, including
- * finished records. If the settings allow records to wait, only locked and ready records count.
+ * Returns how many more records may be locked. By default, as in Kafka, all offsets from the start offset on count
+ * against the limit, even finished ones. With delays, back-off or ordering by key, only locked and deliverable records
+ * count.
  */
 export function roomOf(window: Window, settings: ShareSettings): number {
   if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
@@ -93,16 +99,27 @@ export class Acquisition {
   readonly #settings: ShareSettings;
   readonly #demand: Demand;
   readonly #budget: number;
-  /** Once false, it stays false. Otherwise unread records could be skipped, which would break the order by key. */
+  /**
+   * Whether the lock limit allows new records. Once false it stays false, because otherwise this fetch could skip
+   * unread records and break the order by key.
+   */
   #hasRoom = true;
   /** The offset after the last offered batch. */
   #position = 0;
-  /** The unit of the last acquired range, and how many of its records were acquired. */
+  /**
+   * The `Unit` (a group of records that are delivered together) of the last acquired range. `#ofUnit` counts the
+   * records acquired from it.
+   */
   #unit: Unit | null = null;
   #ofUnit = 0;
-  /** The maximum number of records to acquire from that unit. Applies once its records have failed often. */
+  /**
+   * The maximum number of records to acquire from the current `#unit`. Finite only after its records have failed
+   * repeatedly.
+   */
   #throttle = Infinity;
-  /** The last new unit, which the next batch may extend. */
+  /**
+   * The most recently created `Unit` (a group of records that are delivered together). The next batch may extend it.
+   */
   #open: { readonly unit: Unit; readonly count: number; last: number } | null = null;
   #isOver = false;
 
@@ -131,12 +148,15 @@ export class Acquisition {
     return Math.max(this.#budget - this.count, opens ? this.#settings.maxLocks : 1);
   }
 
-  /** To be called when a read has ended, because other fetches may have acquired records meanwhile. */
+  /**
+   * Rechecks the lock limit. Must be called after each log read, because other fetches may have acquired records
+   * meanwhile.
+   */
   checkRoom(): void {
     this.#hasRoom &&= roomOf(this.#window, this.#settings) > 0;
   }
 
-  /** Whether the next batch of a read, which begins at `offset`, may still be wanted. */
+  /** Returns whether this fetch could still acquire records from a batch that begins at `offset`. */
   wants(offset: number): boolean {
     if (this.#isOver || (!this.#hasRoom && offset >= this.#window.endOffset)) return false;
     return this.count < this.#budget || this.#continuesUnit(offset);
@@ -146,7 +166,8 @@ export class Acquisition {
   offer(batch: OfferedBatch, now: Moment): boolean {
     const { firstOffset, lastOffset } = batch;
     const before = this.count;
-    // Compaction may have removed the records before this batch.
+    // Marks as finished the offsets before this batch, which compaction may have removed. An aborted batch is skipped
+    // too.
     this.#skip(this.#position, batch.isAborted ? lastOffset : firstOffset - 1);
     this.#position = lastOffset + 1;
     if (batch.isAborted) return false;
@@ -179,7 +200,9 @@ export class Acquisition {
     this.hasSkipped = true;
   }
 
-  /** Makes the newly read records of a batch ready, unless they have to wait. */
+  /**
+   * Makes the newly read records of a batch available for delivery, unless they are delayed or blocked by their key.
+   */
   #admit(batch: OfferedBatch, now: Moment): void {
     const window = this.#window;
     const { delays, ordersKeys } = this.#settings;
@@ -197,7 +220,10 @@ export class Acquisition {
     }
   }
 
-  /** The unit for new records: the previous batch's unit, until that unit has `batchSize` records. */
+  /**
+   * Returns the `Unit` (a group of records that are delivered together) for newly read records. Extends the previous
+   * batch's unit until it has `batchSize` records.
+   */
   #unitFor(run: Run): Unit {
     const { isStrict, batchSize } = this.#demand;
     const open = this.#open;
@@ -220,7 +246,8 @@ export class Acquisition {
       if (offset < run.first || offset > run.last) continue;
       if (checkpoint !== null && isDueBefore(dueMs, offset, checkpoint.dueMs, checkpoint.dueOffset)) continue;
       kept++;
-      // A due record does not overtake records that were due earlier: a checkpoint relies on this order.
+      // A record that is already due still waits behind delayed records with an earlier due time. Checkpoints rely on
+      // this order.
       const waits = dueMs > wallMs || checkpoint !== null ||
         isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset);
       if (delays && count === 0 && waits) {
@@ -268,9 +295,9 @@ export class Acquisition {
   }
 
   /**
-   * How many records of a run may be acquired. A record that crashes its worker also fails all other records of the
-   * fetch. So records that have failed often are delivered in smaller and smaller groups, and one by one on the last
-   * attempt.
+   * Returns how many records of a range may be acquired. One record that crashes its consumer also fails all other
+   * records of the fetch. So records that fail repeatedly are delivered in ever smaller groups, and one by one on the
+   * last attempt.
    */
   #allowance({ unit, count }: Run): number {
     const { deliveryLimit } = this.#settings;

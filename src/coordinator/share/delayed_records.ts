@@ -8,18 +8,23 @@ import { OffsetSet } from "./offset_set.ts";
 const CHUNK_BITS = 10;
 const CHUNK_ENTRIES = 1 << CHUNK_BITS;
 const WORD = 2 ** 32;
-/** A time in the year 10889. */
+/** The largest due time that fits into 48 bits. It lies in the year 10889. */
 const MAX_DUE_MS = 2 ** 48 - 1;
 
-/** Whether a record with this due time and offset comes before the other one. */
+/** Returns whether (`dueMs`, `offset`) sorts before (`otherMs`, `otherOffset`). */
 export function isDueBefore(dueMs: number, offset: number, otherMs: number, otherOffset: number): boolean {
   return dueMs < otherMs || (dueMs === otherMs && offset < otherOffset);
 }
 
 export class DelayedRecords {
-  /** Deletion is lazy: an offset that is deleted from this set stays in the heap until it reaches the top. */
+  /**
+   * The offsets of the delayed records. Deletion is lazy: a deleted offset stays in the heap until it reaches the top.
+   */
   readonly offsets = new OffsetSet();
-  /** Three words for each entry: the low bits of the time, those of the offset, and the high bits of both. */
+  /**
+   * The heap, in chunks. Each entry has three 32-bit words: the low bits of the due time, the low bits of the offset,
+   * and the high 16 bits of both.
+   */
   readonly #chunks: Uint32Array[] = [];
   #length = 0;
 

@@ -1,4 +1,4 @@
-/** Order by key: the records that are blocked by an unfinished record with the same key. */
+/** Implements ordering by key: tracks the records that wait behind an unfinished record with the same key. */
 
 import { Deque } from "../../core/collections/deque.ts";
 import { OffsetSet } from "./offset_set.ts";

@@ -22,7 +22,7 @@ export class OffsetSet {
     return this.#first;
   }
 
-  /** The offset must not be in the set. */
+  /** Adds an offset, which must not be in the set yet. */
   add(offset: number): void {
     const at = offset % BLOCK_OFFSETS;
     let block = this.#blocks.get(offset - at);
@@ -35,7 +35,7 @@ export class OffsetSet {
     this.#first = Math.min(this.#first, offset);
   }
 
-  /** Returns whether the offset was in the set. */
+  /** Removes an offset, and returns whether it was in the set. */
   delete(offset: number): boolean {
     const at = offset % BLOCK_OFFSETS;
     const block = this.#blocks.get(offset - at);
@@ -59,7 +59,7 @@ export class OffsetSet {
     while (this.#first < offset) this.delete(this.#first);
   }
 
-  /** The lowest offset, given that none is below `offset`. */
+  /** Finds the lowest offset in the set. The set must contain no offset below `offset`. */
   #firstFrom(offset: number): number {
     let base = offset - offset % BLOCK_OFFSETS;
     let at = offset - base;

@@ -1,11 +1,12 @@
 /**
- * The locks and delivery counts of one share group in one partition, on the partition's leader (KIP-932). It has no
- * promise, timer or clock. After each call the driver stores {@link SharePartition.takeWrite}, writes
- * {@link SharePartition.deadLetters} and sets a timer for {@link SharePartition.nextDeadlineMs}.
+ * Tracks the record locks and delivery counts of one share group in one partition, on the partition's leader (KIP-932).
+ * It uses no promises, timers or clocks. After each call, the caller stores the result of
+ * {@link SharePartition.takeWrite}, writes {@link SharePartition.deadLetters} and sets a timer for
+ * {@link SharePartition.nextDeadlineMs}.
  *
- * Acquisitions are not stored. Every other change takes effect only once it is stored. Until then its records cannot be
+ * Acquisitions are not stored. Every other change takes effect only once it is stored; until then its records cannot be
  * delivered or acknowledged again. Only one write is in flight at a time, and the next write contains all changes made
- * in the meantime.
+ * meanwhile.
  */
 
 import type { Refusal } from "../group/consumer/refusals.ts";
@@ -39,18 +40,24 @@ export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRej
 /** A checkpoint is written when the stored ranges have grown by this many. */
 const CHECKPOINT_RANGES = 8_000;
 /**
- * The maximum number of runs to make ready. Further due records stay in the delayed heap, where they use less memory.
+ * The maximum number of deliverable ranges. Further due records stay in the heap of delayed records, where they use
+ * less memory.
  */
 const READY_RUNS = 500;
-/** The longest wait for a due time, because the wall clock may jump. */
+/**
+ * The maximum timer delay for a delayed record. The due time is rechecked this often, because the wall clock may jump.
+ */
 const CLOCK_CHECK_MS = 1_000;
 const MAX_REASON_LENGTH = 1_000;
 
 export class SharePartition {
-  /** The driver replaces these settings when the configs change. */
+  /** The group's settings. The caller replaces them when the configs change. */
   settings: ShareSettings;
   readonly #window: Window;
-  /** A copy of the stored ranges, kept when the ranges can grow without limit. */
+  /**
+   * A copy of the ranges stored in the share coordinator, used to decide when to write a checkpoint. Updated only when
+   * records may wait, because only then can the ranges grow without limit.
+   */
   #stored: StateBatches;
   #checkpointAt = CHECKPOINT_RANGES;
   #mustWrite = false;
@@ -58,7 +65,10 @@ export class SharePartition {
   /** No lock expires and no back-off ends before this time. */
   #nextDueMs = Infinity;
 
-  /** `stored` must have a start offset. Back-offs are not stored, so they restart here. */
+  /**
+   * Restores a share partition from `stored`, which must have a start offset. Back-offs are not stored, so they start
+   * again.
+   */
   constructor(stored: StoredState, settings: ShareSettings, now: Moment) {
     this.settings = settings;
     this.#window = restoreWindow(stored);
@@ -73,7 +83,7 @@ export class SharePartition {
     return this.#window.startOffset;
   }
 
-  /** Where a fetch would read; null while the limit of locks is reached. */
+  /** The offset at which the next fetch should read; null while the limit of locked records is reached. */
   get nextOffset(): number | null {
     return nextOffset(this.#window, this.settings);
   }
@@ -88,7 +98,10 @@ export class SharePartition {
     };
   }
 
-  /** Starts to acquire records. After offering the batches of each read, the driver calls {@link onAcquired}. */
+  /**
+   * Starts acquiring records for one fetch. The caller passes it the batches of each log read, and then calls
+   * {@link onAcquired}.
+   */
   acquire(demand: Demand): Acquisition {
     return new Acquisition(this.#window, this.settings, demand);
   }
@@ -101,8 +114,8 @@ export class SharePartition {
   }
 
   /**
-   * Applies either all of a member's acknowledgements or none. The exception is renewals before an invalid range, which
-   * stay applied. Returns the error, or else whether the response must wait for the next write.
+   * Applies a member's acknowledgements, either all or none. Only lock renewals that precede an invalid range stay
+   * applied. Returns an error, or true if the response must wait for the next state write.
    */
   acknowledge(member: string, batches: readonly AcknowledgementBatch[], now: Moment): Refusal | boolean {
     const window = this.#window;
@@ -137,10 +150,11 @@ export class SharePartition {
     }
   }
 
-  /** When {@link tick} has something to do, on the monotonic clock. */
+  /** Returns the time at which {@link tick} must be called next, on the monotonic clock. */
   nextDeadlineMs(now: Moment): number {
     const waitMs = this.#window.delayed.nextDueMs - now.wallMs;
-    // Records that are already due need no timer: they become ready when other records are acquired or finished.
+    // Records that are already due get only the periodic check. They normally become deliverable when other records are
+    // acquired or finished.
     const delayedMs = waitMs === Infinity
       ? Infinity
       : waitMs <= 0
@@ -149,7 +163,10 @@ export class SharePartition {
     return Math.min(this.#nextDueMs, now.monotonicMs + delayedMs);
   }
 
-  /** Releases expired locks and ends waits; returns the number of records whose locks expired. */
+  /**
+   * Releases expired locks, and makes records deliverable whose back-off or delay has ended. Returns the number of
+   * records whose locks expired.
+   */
   tick(now: Moment): number {
     let expired = 0;
     if (now.monotonicMs >= this.#nextDueMs) {
@@ -168,7 +185,9 @@ export class SharePartition {
     return expired;
   }
 
-  /** The log begins at `offset` now. Returns the number of unfinished offsets that were deleted. */
+  /**
+   * Drops all state below the new log start offset `offset`. Returns the number of unfinished records that were lost.
+   */
   onLogStart(offset: number): number {
     const window = this.#window;
     if (offset <= window.startOffset) return 0;
@@ -219,7 +238,8 @@ export class SharePartition {
       if (!run.isSent || (isStored && isFinal(run.next))) continue;
       run.isSent = false;
       if (isStored) this.#apply(run, now);
-      // The run's dead letter has already been written, and must not be written again.
+      // Retries the failed write instead of reverting it, because the dead letter is already written and must not be
+      // written twice.
       else if (run.state === RecordState.ARCHIVING) this.#mustWrite = true;
       else {
         run.next = NO_CHANGE;
@@ -238,7 +258,9 @@ export class SharePartition {
       .map((run) => ({ ...run }));
   }
 
-  /** The dead letters of these offsets are written, or given up. */
+  /**
+   * Archives the records from `first` to `last`, after their dead letters were written or writing them was abandoned.
+   */
   onDeadLetters(first: number, last: number): void {
     for (const run of this.#window.within(first, last)) {
       if (run.state === RecordState.ARCHIVING) run.next = RecordState.ARCHIVED;
@@ -246,7 +268,7 @@ export class SharePartition {
     this.#mustWrite = true;
   }
 
-  /** True until the log has been searched for all records that were waiting at the last checkpoint. */
+  /** True until the log has been scanned for all records that were delayed at the last checkpoint. */
   get #isRestoring(): boolean {
     return this.#window.runs.some(({ checkpoint }) => checkpoint !== null);
   }

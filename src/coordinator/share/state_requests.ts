@@ -11,10 +11,10 @@ import type {
 import type { ShardNotice, Token } from "../shard.ts";
 import type { StateWrite } from "./types.ts";
 
-/** A group in one partition. */
+/** Identifies the state of one share group in one partition. */
 export type ShareKey = ShareSnapshotKey;
 
-/** The key of FindCoordinator, whose hash gives the partition of `__share_group_state`. */
+/** Returns the FindCoordinator key of a share partition. Its hash selects the partition of `__share_group_state`. */
 export function nameOf({ groupId, topicId, partition }: ShareKey): string {
   return `${groupId}:${topicId}:${partition}`;
 }
@@ -34,7 +34,7 @@ export type StateEvent =
   | ShardNotice
   | { readonly type: "topicsDeleted"; readonly topicIds: ReadonlySet<Uuid> };
 
-/** Only reads have more than the error. */
+/** The response for one partition. The state fields are filled only for "read" and "summary" requests. */
 export interface StateResponse extends StateWrite {
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -47,7 +47,7 @@ export type StateRecord =
   | { readonly type: "snapshot"; readonly key: ShareKey; readonly value: ShareSnapshotValue | null }
   | { readonly type: "update"; readonly key: ShareKey; readonly value: ShareUpdateValue };
 
-/** A response without a state. */
+/** Builds a response that has only an error code and no share state. */
 export function stateError(errorCode: number, errorMessage: string | null = null): StateResponse {
   return {
     errorCode,
@@ -61,7 +61,7 @@ export function stateError(errorCode: number, errorMessage: string | null = null
   };
 }
 
-/** The error of a request, or null. `state` is undefined for a partition that was not initialized. */
+/** Validates a request. Returns the error response, or null. `state` is undefined for an uninitialized partition. */
 export function checkStateRequest(
   request: StateRequest,
   state: Pick<StateResponse, "stateEpoch" | "leaderEpoch"> | undefined,

@@ -1,12 +1,12 @@
 /**
- * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932). It stores the states
- * that partition leaders send. It is driven as group/group_shard.ts describes.
+ * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932). It stores the share
+ * states that partition leaders send. See group/group_shard.ts for how to call it.
  *
- * A request changes the state in memory at once, and gets its response when that state is in the log. A failed append
- * leaves the log incomplete, so the next request for that state writes a snapshot.
+ * A request changes the state in memory at once, and gets its response when that state is in the log. After a failed
+ * append the log lacks a change, so the next request for that state writes a full snapshot.
  *
- * The log is not compacted. Instead, old states get new snapshots, and the driver deletes the records before the oldest
- * snapshot.
+ * The log is not compacted. Instead, idle states get new snapshots, and the caller deletes the records before the
+ * oldest snapshot still in use.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -43,7 +43,7 @@ export interface StateSources {
 }
 
 export interface StateEffects extends ShardEffects<StateRecord, StateResponse> {
-  /** The records below this offset are not needed any more; null unless it is time to delete them. */
+  /** The offset below which the log may be deleted. Null except in steps in which pruning is due. */
   readonly neededFrom: number | null;
 }
 
@@ -58,14 +58,14 @@ interface State {
   checkpoint: Checkpoint | null;
   createTimestamp: number;
   writeTimestamp: number;
-  /** The updates since the last snapshot. */
+  /** The number of update records since the last snapshot. */
   updates: number;
 }
 
 interface Append extends PendingAppend {
   readonly name: string;
   readonly record: StateRecord;
-  /** The record is at or after this offset. */
+  /** A lower bound for the record's offset in the log. */
   readonly offset: number;
 }
 
@@ -74,9 +74,9 @@ export class StateShard {
   readonly #sources: StateSources;
   #phase: "loading" | "serving" | "unloaded" = "loading";
   readonly #states = new Map<string, State>();
-  /** The last committed snapshot of each state is at or after this offset. */
+  /** For each share partition, a lower bound for the log offset of its last committed snapshot. */
   readonly #snapshotOffsets = new Map<string, number>();
-  /** The states for which a record is missing from the log. */
+  /** The share partitions whose state in the log is incomplete, because an append has failed. */
   readonly #incomplete = new Set<string>();
   readonly #inFlight = new InFlightAppends<Append>();
   #snapshotsDueMs = Infinity;
@@ -100,7 +100,10 @@ export class StateShard {
     return this.#states.values();
   }
 
-  /** Replays a record from the log, which is at or after `offset`; only before "loaded". */
+  /**
+   * Replays a record from the log; allowed only before the "loaded" event. `offset` is a lower bound for the record's
+   * offset.
+   */
   replay(record: StateRecord, offset: number): void {
     this.#apply(record);
     this.#noteSnapshot({ name: nameOf(record.key), record, offset });
@@ -147,7 +150,8 @@ export class StateShard {
     const isRead = request.type === "read" || request.type === "summary";
     const response = isRead && state !== undefined ? describe(state, request.type === "read") : stateError(0);
     const onSettled: OnSettled = (errorCode) => {
-      // An earlier append has failed, so part of the state that was read is missing from the log.
+      // Fails a read if an earlier append has failed, because part of the state that was read is then missing from the
+      // log.
       const code = isRead && this.#incomplete.has(name)
         ? errorCode || ErrorCode.COORDINATOR_NOT_AVAILABLE
         : errorCode;
@@ -165,7 +169,7 @@ export class StateShard {
     const isIncomplete = this.#incomplete.has(name);
     if (request.type === "initialize") {
       const { stateEpoch, startOffset } = request;
-      // An earlier append has failed, so part of the state that was read is missing from the log.
+      // Ignores a repeated initialization with the same state epoch, so that it does not reset the existing state.
       if (
         startOffset <= 0 && stateEpoch === state?.stateEpoch && startOffset <= state.startOffset &&
         !isIncomplete
@@ -190,8 +194,8 @@ export class StateShard {
   }
 
   /**
-   * Builds an update record, or a snapshot if one is due. Writes may arrive late, so the start offset and the count are
-   * never lowered.
+   * Builds an update record, or a snapshot if one is due. Writes may arrive late, so they never lower the start offset
+   * or `deliveryCompleteCount`.
    */
   #recordOf(state: State, leaderEpoch: number, write: StateWrite): StateRecord {
     const { key, snapshotEpoch } = state;
@@ -268,7 +272,10 @@ export class StateShard {
     notify(append, errorCode);
   }
 
-  /** Returns the first offset that is still needed, when it is time to prune. */
+  /**
+   * Runs the timed work: append timeouts, snapshots and pruning. Returns the first log offset that is still needed if
+   * pruning is due, otherwise null.
+   */
   #onTick(): number | null {
     const { monotonicMs } = this.#now;
     this.#inFlight.giveUp(monotonicMs);

@@ -1,4 +1,7 @@
-/** Converts between the window of a share partition and its stored state. */
+/**
+ * Converts between the in-memory `Window` of a share partition's unfinished records and the state stored in the share
+ * coordinator.
+ */
 
 import { StateBatches } from "./state_batches.ts";
 import { isFinal, RecordState, type StateBatch, type StoredState } from "./types.ts";
@@ -32,7 +35,9 @@ export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredS
   return window;
 }
 
-/** The stored form of a run. Acquiring is not stored. */
+/**
+ * Converts a range of records to its stored form. Locks are not stored, so acquired records are stored as available.
+ */
 export function batchOf({ first, last, state, count, next }: Run): StateBatch {
   const isLocked = next === NO_CHANGE && state === RecordState.ACQUIRED;
   return {
@@ -43,7 +48,7 @@ export function batchOf({ first, last, state, count, next }: Run): StateBatch {
   };
 }
 
-/** The whole window as a checkpoint. No run may depend on an earlier checkpoint. */
+/** Converts the whole window to a checkpoint. The window must be fully restored from any earlier checkpoint first. */
 export function checkpointOf(window: Window): StoredState {
   const { startOffset, endOffset, runs, delayed, keys } = window;
   const blocked = Array.from(keys.blocked(), ({ offset, count }) => newRun(offset, offset, count));

@@ -1,11 +1,11 @@
 /** The states of records in share groups (KIP-932), how they are stored, and the settings of a group. */
 
-/** With Kafka's numbers. ACKNOWLEDGED and ARCHIVED are final. */
+/** The delivery states of a record, with Kafka's numbers. ACKNOWLEDGED and ARCHIVED are final. */
 export const RecordState = {
   AVAILABLE: 0,
   ACQUIRED: 1,
   ACKNOWLEDGED: 2,
-  /** On its way to the dead-letter topic (KIP-1191). */
+  /** The record is being written to the dead-letter topic (KIP-1191). */
   ARCHIVING: 3,
   ARCHIVED: 4,
 } as const;
@@ -23,27 +23,29 @@ export interface StateBatch {
 }
 
 /**
- * Sluice's compact form of a state that has too many ranges for one record. Below `endOffset`, a record is unfinished
- * in two cases: it is in a stored range, or it waits for its due time. Waiting records are not listed: their (due time,
- * offset) is at or after (`dueMs`, `dueOffset`). All other records below `endOffset` are finished. Kafka ignores a
- * checkpoint and delivers these finished records again.
+ * Sluice's compact form of a share state that has too many ranges for one log record.
+ *
+ * Below `endOffset`, a record is unfinished only if it is in a stored range or is still delayed. Delayed records are
+ * not listed: they are those whose (due time, offset) is at or after (`dueMs`, `dueOffset`).
+ *
+ * Kafka ignores the checkpoint, and would deliver the finished records again.
  */
 export interface Checkpoint {
   readonly endOffset: number;
-  /** -1 when no record waits. */
+  /** The due time of the first delayed record; -1 if no record is delayed. */
   readonly dueMs: number;
   readonly dueOffset: number;
 }
 
 /** The stored state of a group in one partition. */
 export interface StoredState {
-  /** -1 until the leader has applied `share.auto.offset.reset`. */
+  /** The first unfinished offset; -1 until the partition leader has applied `share.auto.offset.reset`. */
   readonly startOffset: number;
   readonly stateBatches: readonly StateBatch[];
   readonly checkpoint: Checkpoint | null;
 }
 
-/** Changes of a stored state. With a checkpoint, the ranges replace all stored ones. */
+/** An update of a stored share state. If it has a checkpoint, its ranges replace all stored ranges. */
 export interface StateWrite extends StoredState {
   /** The number of finished records at or after the start offset, used to compute the lag; -1 if unknown. */
   readonly deliveryCompleteCount: number;
@@ -65,7 +67,10 @@ export interface ShareSettings {
   readonly ordersKeys: boolean;
 }
 
-/** Whether records may wait, so that the start offset can stay far behind the deliveries. */
+/**
+ * Returns whether records can be held back by a back-off, a delay or ordering by key. The start offset can then stay
+ * far behind the delivered records.
+ */
 export function hasWaiting({ backoffMs, delays, ordersKeys }: ShareSettings): boolean {
   return backoffMs > 0 || delays || ordersKeys;
 }

@@ -1,6 +1,7 @@
 /**
- * The unfinished records of a share partition. An unfinished offset below `endOffset` is in a run, waits for its due
- * time, or is blocked by its key. Every other offset below `endOffset` is finished and takes no memory.
+ * Tracks the unfinished records of a share partition. Each unfinished offset below `endOffset` is in a `Run` (a range
+ * of records in the same state), is delayed, or is blocked by its key. All other offsets below `endOffset` are finished
+ * and use no memory.
  */
 
 import { partitionPoint } from "../../core/collections/lists.ts";
@@ -19,17 +20,17 @@ export const NO_CHANGE = -1;
 export interface Run {
   first: number;
   last: number;
-  /** AVAILABLE, ACQUIRED or ARCHIVING. */
+  /** The `RecordState` of these records: AVAILABLE, ACQUIRED or ARCHIVING. */
   state: number;
-  /** The deliveries so far. */
+  /** The delivery count of these records. */
   count: number;
   /** The holder of the lock; empty for none. */
   member: string;
   /** When the lock expires or the back-off ends, on the monotonic clock; 0 without either. */
   dueMs: number;
-  /** Null until the records have been read from the log. */
+  /** The group of records with which these are delivered; null until they have been read from the log. */
   unit: Unit | null;
-  /** The key's hash, for a single record that blocks the other records with this key. */
+  /** The key's hash if this range is a single record that blocks later records with the same key; otherwise null. */
   key: number | null;
   /** The run's state once the pending change is stored, or {@link NO_CHANGE}. */
   next: number;
@@ -38,11 +39,14 @@ export interface Run {
   /** For the dead letter: whether a worker rejected the record, and the worker's reason. */
   isRejected: boolean;
   reason: string | null;
-  /** Set when only the due times show which records are unfinished. */
+  /**
+   * Set for a range restored from a checkpoint. Its records must be read from the log, because only their due times
+   * show which are unfinished.
+   */
   checkpoint: Checkpoint | null;
 }
 
-/** Available records that have not been read from the log. */
+/** Creates a range of available records that have not been read from the log yet. */
 export function newRun(first: number, last: number, count = 0): Run {
   return {
     first,
@@ -71,7 +75,7 @@ export function isReady({ state, dueMs, unit }: Run): boolean {
 }
 
 export class Window {
-  /** Sorted by offset. */
+  /** The ranges of unfinished records, sorted by offset. */
   runs: Run[] = [];
   readonly delayed = new DelayedRecords();
   readonly keys = new KeyOrder();
@@ -88,7 +92,7 @@ export class Window {
     return Math.min(firstRun, this.delayed.offsets.first, this.keys.offsets.first);
   }
 
-  /** The records that wait for their due time or their key. */
+  /** The number of records that are delayed or blocked by their key. */
   get waitingCount(): number {
     return this.delayed.offsets.size + this.keys.offsets.size;
   }
@@ -119,7 +123,7 @@ export class Window {
     return index + 1;
   }
 
-  /** The runs from `first` to `last`, cut at both ends. */
+  /** Returns the runs that cover the offsets `first` to `last`, splitting any run that crosses either end. */
   within(first: number, last: number): Run[] {
     const from = this.cut(first);
     return this.runs.slice(from, this.cut(last + 1));

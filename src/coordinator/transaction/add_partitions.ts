@@ -1,6 +1,7 @@
 /**
- * AddPartitionsToTxn and AddOffsetsToTxn: a partition is recorded in the coordinator's log before the transaction
- * writes to it, so that no partition is missed when the transaction ends. The first partition begins the transaction.
+ * AddPartitionsToTxn and AddOffsetsToTxn: record a partition in the coordinator's log before the transaction writes to
+ * it. This ensures that every partition gets a marker when the transaction ends. Adding the first partition begins the
+ * transaction.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -9,7 +9,10 @@ import type { MarkersWritten } from "./types.ts";
 /** The back-off before retrying a transaction's completion record that the log has rejected. */
 const RETRY_MS = 1_000;
 
-/** A state has been committed, or found in the log of the last coordinator. */
+/**
+ * Called when a transaction's state was committed or loaded from the log. Sends the markers if the state is
+ * PrepareCommit or PrepareAbort.
+ */
 export function onCommitted(state: TransactionShardState, transaction: Transaction): void {
   const { state: current, id: transactionalId } = transaction;
   transaction.unmarked = null;

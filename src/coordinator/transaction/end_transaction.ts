@@ -1,7 +1,7 @@
 /**
- * EndTxn: the client decides whether a transaction commits or aborts, or the coordinator decides for it. The response
- * is sent as soon as the decision is committed; the partitions get their markers afterwards. With version 2 of the
- * KIP-890 protocol, the response contains the epoch of the next transaction.
+ * EndTxn: commits or aborts a transaction at the client's request. Also aborts transactions on the coordinator's own
+ * initiative. The response is sent as soon as the decision is committed; the partitions get their markers afterwards.
+ * With transaction version 2 (KIP-890), the response contains the epoch of the next transaction.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -31,7 +31,10 @@ export function stepEndTransaction(state: TransactionShardState, request: EndTra
   end(state, transaction, current, request);
 }
 
-/** The first protocol: all transactions of a client have the same epoch. */
+/**
+ * Validates an EndTxn request under the protocol before KIP-890, in which all transactions of a producer have the same
+ * epoch.
+ */
 function judge(current: TransactionState, request: EndTransactionRequest): Verdict {
   const problem = checkProducer(current, request);
   if (problem !== ErrorCode.NONE) return problem;
@@ -46,7 +49,8 @@ function judge(current: TransactionState, request: EndTransactionRequest): Verdi
  */
 function judgeWithEpochs(current: TransactionState, request: EndTransactionRequest): Verdict {
   const { producerId, producerEpoch, isCommit } = request;
-  // The previous transaction used the last epoch, and the client has not received its new producer id.
+  // Detects a retry after the producer epoch was exhausted: the transaction has ended, but the client has not received
+  // its new producer id.
   const isAfterLastEpoch = current.previousProducerId === producerId && isExhausted(producerEpoch) &&
     current.producerEpoch === 0;
   if (current.producerId !== producerId && !isAfterLastEpoch) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -100,7 +104,8 @@ export function abort(
 }
 
 /**
- * The next producer id when the current id's epochs are exhausted; -1 when they are not, null when no id is available.
+ * Returns a new producer id if the current one has exhausted its epochs. Returns -1 if no new id is needed, and null if
+ * none is available.
  */
 function successorId(
   { sources }: TransactionShardState,

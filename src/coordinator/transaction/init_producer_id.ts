@@ -25,7 +25,7 @@ export function stepInitProducerId(state: TransactionShardState, request: InitPr
   }
   if (current.status === "Ongoing") {
     const errorCode = abort(state, transaction, current, (errorCode) => {
-      // An immediate retry would fail, too.
+      // If the abort could not be written, fails the waiting request, because an immediate retry would fail too.
       if (errorCode !== ErrorCode.NONE) {
         state.refuseWaiting(transaction, request, appendErrorToResponse(errorCode));
       }
@@ -51,8 +51,9 @@ function create(
 }
 
 /**
- * Whether the client is the current producer or the previous one. The epoch is normally checked later. While a
- * transaction is open it is checked here, because only the current producer may abort the transaction.
+ * Returns whether `expected` is the current producer of the transactional id, or the previous one whose epochs were
+ * exhausted. The epoch is normally checked later. For an open transaction it is checked here, because only the current
+ * producer may abort it.
  */
 function isKnown(expected: Producer, current: TransactionState): boolean {
   if (current.status === "Ongoing" && expected.producerEpoch !== current.producerEpoch) return false;
@@ -60,7 +61,7 @@ function isKnown(expected: Producer, current: TransactionState): boolean {
     expected.producerId === current.previousProducerId && isExhausted(expected.producerEpoch);
 }
 
-/** The client's next state, or an error code. */
+/** Computes the state of the transactional id after InitProducerId, or returns an error code. */
 function successor(
   { sources, now }: TransactionShardState,
   current: TransactionState,
@@ -68,7 +69,8 @@ function successor(
 ): TransactionState | number {
   const { producerId, producerEpoch, lastProducerEpoch } = current;
   if (expected !== null && expected.producerEpoch !== producerEpoch) {
-    // This is a retry after a lost response, so the same response is sent again.
+    // Only the previous epoch is accepted here. It indicates a retry after a lost response, which gets the same
+    // response again.
     if (expected.producerEpoch !== lastProducerEpoch) return ErrorCode.PRODUCER_FENCED;
     return renewed(current, { producerId, producerEpoch, lastProducerEpoch, timeoutMs }, now.wallMs);
   }

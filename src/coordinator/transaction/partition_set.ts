@@ -51,7 +51,7 @@ export class PartitionSet implements Iterable<TopicPartition> {
     );
   }
 
-  /** By topic, in the order in which the topics came. */
+  /** Yields the partitions grouped by topic, in the order in which the topics were added. */
   *byTopic(): Generator<TopicPartitions> {
     for (const [topic, partitions] of this.#topics) yield { topic, partitions: [...partitions] };
   }

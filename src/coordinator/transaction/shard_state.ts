@@ -28,9 +28,9 @@ export interface Transaction {
   state: TransactionState | null;
   /** Whether a state change is in flight to the log. Only one change is in flight at a time. */
   isChanging: boolean;
-  /** The partitions that may lack the markers of an ending transaction; null at other times. */
+  /** While a transaction is ending, the partitions that may still lack its marker; otherwise null. */
   unmarked: PartitionSet | null;
-  /** Requests that wait for the current change, in their order. */
+  /** The requests that wait for the current state change, in arrival order. */
   readonly waiting: Set<Waiting>;
 }
 
@@ -39,13 +39,13 @@ export function settledState({ state, isChanging }: Transaction): TransactionSta
   return state === null || isChanging || isEnding(state) ? null : state;
 }
 
-/** A request that came while its transaction was busy. */
+/** A request that waits because its transaction is changing state or ending. */
 export interface Waiting {
   readonly request: TransactionRequest;
   readonly dueMs: number;
 }
 
-/** Called once with NONE, with the error of the log, or with REQUEST_TIMED_OUT. */
+/** Receives the result of a log append, exactly once: NONE, the log's error, or REQUEST_TIMED_OUT. */
 export type OnSettled = (errorCode: number) => void;
 
 interface InFlight {
@@ -63,20 +63,20 @@ export class TransactionShardState {
   readonly sources: TransactionSources;
   phase: "loading" | "serving" | "unloaded" = "loading";
   readonly transactions = new Map<string, Transaction>();
-  /** The ids with an open transaction; any of these may be past its timeout. */
+  /** The open transactions. The periodic timeout check scans only these. */
   readonly ongoing = new Set<Transaction>();
   now: Moment = { monotonicMs: 0, wallMs: 0 };
-  /** Transactions that could not be written as complete, and when to try again. */
+  /** The transactions whose completion record could not be written, each with the time of its next retry. */
   readonly incomplete = new Map<Transaction, number>();
   nextAbortMs = Infinity;
   nextRemovalMs = Infinity;
-  /** By append id, in the order of the log. */
+  /** The in-flight appends by append id, in log order. */
   readonly #inFlight = new Map<number, InFlight>();
-  /** The appends that requests wait for, the longest wait first. */
+  /** The in-flight appends that have not timed out, oldest first. */
   readonly #awaited = new Set<InFlight>();
-  /** All requests that wait for a transaction, the longest first. */
+  /** All requests that wait for a transaction, oldest first. */
   readonly #waiting = new Map<Waiting, Transaction>();
-  /** Transactions whose change is complete: their waiting requests continue. */
+  /** The transactions whose state change has just finished, so that their waiting requests can be retried. */
   readonly #settled = new Set<Transaction>();
   #nextAppendId = 1;
   #replies: TransactionReply[] = [];
@@ -88,7 +88,7 @@ export class TransactionShardState {
     this.sources = sources;
   }
 
-  /** The effects since the last call. */
+  /** Returns and clears the effects collected since the last call. */
   takeEffects(): TransactionEffects {
     const effects = {
       replies: this.#replies,
@@ -151,7 +151,10 @@ export class TransactionShardState {
     this.#appends.push({ appendId, records: [{ transactionalId: transaction.id, state: next }] });
   }
 
-  /** Like `change`, for a request. Once the next state is committed, the response returns that state's producer. */
+  /**
+   * Writes the next state of a transaction, and responds to `request` when the write ends. On success the response has
+   * the producer id and epoch.
+   */
   changeFor(
     request: TransactionRequest,
     transaction: Transaction,
@@ -177,7 +180,7 @@ export class TransactionShardState {
     return changed;
   }
 
-  /** An append is not in the log: everything is as before. */
+  /** Handles an append that the log has rejected. The transaction keeps its previous state. */
   onAppendFailed(appendId: number, errorCode: number): void {
     const append = this.#inFlight.get(appendId);
     if (append === undefined) return;
@@ -250,7 +253,7 @@ export class TransactionShardState {
     }
   }
 
-  /** Sends all waiting clients to the next coordinator, and clears the state. */
+  /** Fails all waiting requests with NOT_COORDINATOR, and clears the state. */
   unload(): void {
     this.phase = "unloaded";
     for (const { onSettled } of this.#awaited) onSettled(ErrorCode.NOT_COORDINATOR);

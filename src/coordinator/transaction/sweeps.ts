@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { abort } from "./end_transaction.ts";
 import { settledState, type TransactionShardState } from "./shard_state.ts";
 
-/** How many ids are removed in one step; the rest follows soon. */
+/** The maximum number of expired transactional ids removed in one step. The rest are removed after a short pause. */
 const MAX_REMOVED = 1_000;
 const PAUSE_MS = 50;
 

@@ -73,7 +73,10 @@ export class TransactionShard {
     return this.#state.transactions.size;
   }
 
-  /** Whether each partition is in a producer's open transaction, as error codes in their order (KIP-890). */
+  /**
+   * Checks that each partition is in the producer's open transaction (KIP-890). Returns one error code per partition,
+   * in request order.
+   */
   verify(transactionalId: string, producer: Producer, topics: readonly TopicPartitions[]): readonly number[] {
     return verifyPartitions(this.#state.transactions.get(transactionalId)?.state ?? null, producer, topics);
   }

@@ -6,7 +6,7 @@
 import { PartitionSet, type TopicPartitions } from "./partition_set.ts";
 import type { TransactionState } from "./types.ts";
 
-/** The last epoch that a client gets; one more is reserved for fencing the client. */
+/** The highest producer epoch given to a client. The one above it is reserved for fencing that client. */
 const LAST_EPOCH = 32_766;
 /** From this `transaction.version` on each transaction has its own epoch. */
 export const EPOCH_PER_TRANSACTION = 2;
@@ -23,17 +23,17 @@ export function hasOwnEpoch(transactionVersion: number): boolean {
   return transactionVersion >= EPOCH_PER_TRANSACTION;
 }
 
-/** Whether the end of the transaction is decided, but not yet known to all its partitions. */
+/** Returns whether the transaction is in PrepareCommit or PrepareAbort, so that its markers are still being written. */
 export function isEnding({ status }: TransactionState): boolean {
   return status === "PrepareCommit" || status === "PrepareAbort";
 }
 
-/** Whether there is a transaction whose end has not yet reached all its partitions. */
+/** Returns whether a transaction is ongoing, or has ended but still lacks some markers. */
 export function isOpen(state: TransactionState): boolean {
   return state.status === "Ongoing" || isEnding(state);
 }
 
-/** The first state of an id. */
+/** Returns the initial state of a new transactional id. */
 export function created(producerId: number, timeoutMs: number, nowMs: number): TransactionState {
   return {
     status: "Empty",
@@ -75,7 +75,7 @@ export function renewed(
   };
 }
 
-/** The transaction starts, or gets more partitions. */
+/** Returns the state after partitions are added to a transaction. Starts the transaction if none is open. */
 export function extended(
   state: TransactionState,
   topics: readonly TopicPartitions[],
@@ -117,7 +117,7 @@ export function decided(
   };
 }
 
-/** The coordinator aborts the transaction; its producer is fenced by the epoch. */
+/** Returns the state after the coordinator aborts a transaction. The epoch is bumped to fence the producer. */
 export function fenced(
   state: TransactionState,
   { transactionVersion, nextProducerId }: {
@@ -127,7 +127,8 @@ export function fenced(
   nowMs: number,
 ): TransactionState {
   const aborted = decided(state, { isCommit: false, transactionVersion, nextProducerId }, nowMs);
-  // Without per-transaction epochs, the next client cannot prove that it had the previous epoch.
+  // Before transaction version 2, the epoch must be bumped here. `lastProducerEpoch` is cleared, so that the fenced
+  // producer cannot resume with its old epoch.
   return hasOwnEpoch(transactionVersion)
     ? aborted
     : { ...aborted, ...nextEpoch(state), lastProducerEpoch: -1 };
@@ -137,7 +138,7 @@ function nextEpoch({ producerEpoch }: TransactionState) {
   return { producerEpoch: producerEpoch + 1, lastProducerEpoch: producerEpoch };
 }
 
-/** All partitions know how the transaction ended. */
+/** Returns the state after all partitions have received the transaction's marker. */
 export function completed(state: TransactionState, nowMs: number): TransactionState {
   const { producerId, producerEpoch, nextProducerId } = state;
   const isRotated = hasOwnEpoch(state.transactionVersion) && nextProducerId >= 0;

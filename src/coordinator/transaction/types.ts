@@ -17,7 +17,7 @@ export interface TransactionConfig {
   readonly appendTimeoutMs: number;
   /**
    * How long a request waits for a pending change of its transaction before it gets CONCURRENT_TRANSACTIONS. Kafka
-   * returns that error at once, which costs its clients 20 to 100 ms per transaction.
+   * returns that error at once, and the client's retry costs 20 to 100 ms per transaction.
    */
   readonly conflictWaitMs: number;
 }
@@ -48,7 +48,10 @@ export interface TransactionState {
   /** The producer id to use after this transaction completes, because the current id's epochs are exhausted; or -1. */
   readonly nextProducerId: number;
   readonly producerEpoch: number;
-  /** The previous epoch, with which a client proves that it is the same producer (KIP-360); -1 after a restart. */
+  /**
+   * The previous producer epoch, used to recognize a retry by the same producer (KIP-360); -1 after the producer
+   * restarts.
+   */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSet;
@@ -73,7 +76,10 @@ interface OfTransaction {
 export interface InitProducerIdRequest extends OfTransaction {
   readonly type: "initProducerId";
   readonly timeoutMs: number;
-  /** The previous identity of a client that continues (KIP-360). */
+  /**
+   * The current producer id and epoch of a client that is recovering from an error (KIP-360); null for a newly started
+   * client.
+   */
   readonly expected: Producer | null;
 }
 
@@ -105,7 +111,7 @@ export type TransactionEvent =
   | ShardNotice
   | MarkersWritten;
 
-/** These partitions have the markers of a transaction, or are gone. */
+/** The event that reports partitions that have received a transaction's marker or no longer exist. */
 export interface MarkersWritten extends Pick<Markers, "transactionalId" | "producer" | "partitions"> {
   readonly type: "markersWritten";
 }
@@ -132,7 +138,7 @@ export interface Markers {
   readonly transactionVersion: number;
 }
 
-/** The effects of a step, which the driver carries out. */
+/** The output of one step of the shard: the actions that its caller must carry out. */
 export interface TransactionEffects extends ShardEffects<TransactionRecord, TransactionResponse> {
   readonly markers: readonly Markers[];
 }

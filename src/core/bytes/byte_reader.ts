@@ -16,10 +16,13 @@ export const MAX_ARRAY_ELEMENTS = 1_000_000;
 
 /** The longest string in Kafka, in bytes of UTF-8: its length is an int16 wherever it is not a varint. */
 export const MAX_STRING_BYTES = 32_767;
-/** Strings up to this size always fit: an invalid byte becomes U+FFFD, which takes three bytes. */
+/**
+ * Input of up to this many bytes always fits into a Kafka string when it is encoded again. At worst, each invalid byte
+ * becomes U+FFFD, which takes three bytes.
+ */
 const SAFE_STRING_BYTES = 10_922;
 
-/** Whether a text can be a string in every version of a message. */
+/** Returns whether the UTF-8 form of `text` is within Kafka's string limit, {@link MAX_STRING_BYTES}. */
 export function fitsString(text: string): boolean {
   return text.length * 3 <= MAX_STRING_BYTES ||
     (text.length <= MAX_STRING_BYTES && encodeUtf8(text).length <= MAX_STRING_BYTES);
@@ -60,7 +63,7 @@ export class ByteReader {
     return this.#bytes;
   }
 
-  /** Where the range ends. */
+  /** The end position of the readable range, exclusive. */
   get end(): number {
     return this.#end;
   }
@@ -107,7 +110,7 @@ export class ByteReader {
     return this.#view.getUint32(this.take(4));
   }
 
-  /** The number nearest to an int64: exact up to 2^53-1, and 2^63 for 2^63-1. */
+  /** Reads an int64 as the nearest JavaScript number. The result is exact up to 2^53-1; 2^63-1 becomes 2^63. */
   readInt64(): number {
     const at = this.take(8);
     const high = this.#view.getInt32(at);
@@ -267,7 +270,10 @@ export class ByteReader {
     return length;
   }
 
-  /** Checks that a tagged field was read to its end, or skips an unknown one. */
+  /**
+   * Moves to `after`, the declared end of a tagged field, skipping any unread bytes. Throws if reading went past that
+   * end.
+   */
   endTagged(tag: number, after: number): void {
     if (this.position > after) {
       throw new DecodeError(`read tag ${tag} ending at ${after}: its content exceeds its declared size`);

@@ -17,20 +17,24 @@ export interface BytesSource {
   /** Fills exactly `byteLength` bytes of `target` from its start. */
   writeTo(target: Uint8Array): void;
   /**
-   * Only for large data. Returns a reference that stays valid until it is released, or null if that is impossible.
-   * `mayBeFile` allows the bytes to stay in a file. `ratherFile` prefers the file even if the bytes are also in memory.
+   * Optional, for large data: returns a reference to the bytes instead of copying them, or null if that is impossible.
+   * The reference stays valid until it is released. `mayBeFile` allows a reference to a file; `ratherFile` prefers the
+   * file even if the bytes are also in memory.
    */
   hold?(mayBeFile: boolean, ratherFile: boolean): HeldBytes | null;
 }
 
-/** Bytes that stay where they are, in memory or in a file, until they are released. */
+/**
+ * A reference to bytes in memory or in a file, used to avoid a copy. The bytes stay valid until the reference is
+ * released.
+ */
 export interface HeldBytes {
   readonly byteLength: number;
-  /** Called once. */
+  /** Releases the bytes. Must be called exactly once. */
   release(): void;
 }
 
-/** Held bytes, and their position in the output. */
+/** Bytes that are included by reference instead of being copied, and their position in the output. */
 export interface HeldPart {
   readonly at: number;
   readonly bytes: HeldBytes;
@@ -48,7 +52,7 @@ export class ByteWriter {
   refusesLongStrings = false;
   /** Which bytes a source may pass by reference instead of copying them into this writer; none by default. */
   holding: "nothing" | "memory" | "memory, else files" | "memory and files" = "nothing";
-  /** The held parts, in order; the caller releases them after writing. */
+  /** The parts that are included by reference, in output order. The caller releases them after sending. */
   held: HeldPart[] = [];
   #heldBytes = 0;
 
@@ -67,7 +71,7 @@ export class ByteWriter {
     return this.#bytes;
   }
 
-  /** The size of the written data, with referenced sources. */
+  /** The total size of the output, including the bytes that are only referenced and not copied. */
   get length(): number {
     return this.position + this.#heldBytes;
   }
@@ -91,8 +95,8 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // Grows to a power of two, so that a buffer that is kept for reuse can reach the size limit for reused buffers
-    // exactly.
+    // Grows to a power of two, so that the capacity can reach the size limit of pooled buffers exactly, without
+    // overshooting it.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;
@@ -100,8 +104,8 @@ export class ByteWriter {
   }
 
   /**
-   * Reserves the next `length` bytes and returns their start. Growing replaces the buffer and its view, so an
-   * expression must not use either of them before this call has returned.
+   * Reserves the next `length` bytes and returns their start position. This may replace `#bytes` and `#view`, so
+   * callers must read those fields only after the call.
    */
   #reserve(length: number): number {
     if (this.position + length > this.#bytes.length) this.ensure(length);
@@ -150,7 +154,10 @@ export class ByteWriter {
     this.#view.setUint32(at, value);
   }
 
-  /** Writes the int64 nearest to an integer. 2^63 is written as 2^63-1, which is read back as 2^63. */
+  /**
+   * Writes an integer as an int64, clamped to the int64 range. So 2^63 is written as 2^63-1, and `readInt64` returns
+   * 2^63 again.
+   */
   writeInt64(value: number): void {
     if (!Number.isSafeInteger(value)) {
       assert(Number.isInteger(value), () => `an int64 to write must be an integer, got ${value}`);
@@ -229,7 +236,9 @@ export class ByteWriter {
     this.#heldBytes += bytes.byteLength;
   }
 
-  /** A place of `length` bytes to fill now; valid until the next write. */
+  /**
+   * Reserves the next `length` bytes and returns a view for the caller to fill. The view is valid until the next write.
+   */
   claim(length: number): Uint8Array {
     const at = this.#reserve(length);
     return this.#bytes.subarray(at, at + length);
@@ -311,7 +320,7 @@ export class ByteWriter {
     else this.writeCompactBytes(value);
   }
 
-  /** Begins a part preceded by its size as an unsigned varint; give the result to {@link endSized}. */
+  /** Begins a section that is prefixed with its size as an unsigned varint. Pass the result to {@link endSized}. */
   beginSized(): number {
     return this.#reserve(1);
   }

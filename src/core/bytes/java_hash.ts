@@ -1,6 +1,6 @@
 /** Java's hash codes and the iteration order of its HashMap: some of Kafka's responses have that order. */
 
-/** String.hashCode. */
+/** Computes Java's `String.hashCode`. */
 export function javaHash(text: string): number {
   let hash = 0;
   for (let index = 0; index < text.length; index++) hash = (Math.imul(hash, 31) + text.charCodeAt(index)) | 0;

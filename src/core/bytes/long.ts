@@ -1,6 +1,6 @@
 /**
- * Kafka's int64 at full precision. Nearly all values are small, so a value is a plain number when that is exact, and a
- * bigint otherwise. Each value therefore has one form, so `===`, `<` and `>` compare any two.
+ * Represents Kafka's int64 at full precision: as a plain number if that is exact, and as a bigint otherwise. Nearly all
+ * values are small. Each value has exactly one representation, so `===`, `<` and `>` work on any two.
  */
 
 /** A number within 2^53-1, or a bigint outside that range. */
@@ -24,7 +24,10 @@ export function toNumber(value: Long): number {
   return typeof value === "number" ? value : Number(value);
 }
 
-/** The int64 nearest to an integer. The input may be 2^63, which is 2^63-1 rounded to a number. */
+/**
+ * Converts an integer to an int64, clamping it to the int64 range. This maps 2^63, the rounded form of 2^63-1, back to
+ * 2^63-1.
+ */
 export function nearestLong(value: number): Long {
   if (Number.isSafeInteger(value)) return value;
   return value >= 2 ** 63 ? MAX_LONG : value < -(2 ** 63) ? MIN_LONG : BigInt(value);

@@ -1,8 +1,8 @@
-/** Text to bytes and back, as Java does it. */
+/** UTF-8 encoding and decoding with the same results as in Java. */
 
 import { isSameList } from "../collections/lists.ts";
 
-/** Keeps a leading U+FEFF, which is part of the text and not a mark of its encoding. */
+/** The decoder keeps a leading U+FEFF as part of the text, instead of removing it as a byte order mark. */
 const utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const utf8Encoder = new TextEncoder();
 

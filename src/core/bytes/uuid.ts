@@ -10,7 +10,7 @@ for (let index = 0; index < alphabet.length; index++) valueOf[alphabet.charCodeA
 
 /** The all-zero id, which means "none". */
 export const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA" as Uuid;
-/** The id of `__cluster_metadata` (KIP-516: fixed, never drawn). */
+/** The fixed, reserved topic id of `__cluster_metadata` (KIP-516). */
 export const METADATA_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
 
 const RECENT_COUNT = 256;
@@ -20,7 +20,7 @@ const recentBytes = new Uint8Array(RECENT_COUNT * 16);
 
 /** Reads 16 bytes at `at` as an id. */
 export function uuidFromBytes(bytes: Uint8Array, at = 0): Uuid {
-  // Ids are random, so any byte works as a hash.
+  // Uses the last byte as the cache index. Ids are random, so one byte is a good enough hash.
   const place = bytes[at + 15] ?? 0;
   let index = 0;
   while (index < 16 && recentBytes[place * 16 + index] === (bytes[at + index] ?? 0)) index++;

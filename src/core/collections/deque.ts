@@ -15,7 +15,7 @@ export class Deque<T> {
     return this.#size;
   }
 
-  /** The element `index` places behind the first; undefined outside the queue. */
+  /** Returns the element at `index`, counted from the front; undefined if `index` is out of range. */
   at(index: number): T | undefined {
     if (index < 0 || index >= this.#size) return undefined;
     return this.#ring[(this.#head + index) & (this.#ring.length - 1)];

@@ -14,7 +14,7 @@ export class Heap<T> {
     return this.#items.length;
   }
 
-  /** The smallest item, which stays; undefined when empty. */
+  /** Returns the smallest item without removing it; undefined if the heap is empty. */
   peek(): T | undefined {
     return this.#items[0];
   }

@@ -1,4 +1,4 @@
-/** Whether two lists, or stretches of bytes, have the same items in the same order. */
+/** Returns whether two lists or byte arrays have the same items in the same order. */
 export function isSameList<T>(one: ArrayLike<T>, other: ArrayLike<T>): boolean {
   if (one === other) return true;
   if (one.length !== other.length) return false;
@@ -6,13 +6,12 @@ export function isSameList<T>(one: ArrayLike<T>, other: ArrayLike<T>): boolean {
   return true;
 }
 
-/** Lists up to this length keep their duplicates. */
+/** {@link eachOnce} removes duplicates only from lists longer than this. */
 const MAX_WITH_DUPLICATES = 32;
 
 /**
- * Removes duplicates from a long list of requested items, so that a response cannot be larger than the existing data. A
- * short list keeps its duplicates, because Kafka responds to each duplicate. Items with the same key count as
- * duplicates.
+ * Removes items with duplicate keys from a long request list, so that repeating an item cannot inflate the response. A
+ * short list keeps its duplicates, because Kafka responds to each duplicate.
  */
 export function eachOnce<T>(asked: readonly T[], keyOf: (one: T) => unknown = (one) => one): T[] {
   if (asked.length <= MAX_WITH_DUPLICATES) return [...asked];
@@ -20,7 +19,7 @@ export function eachOnce<T>(asked: readonly T[], keyOf: (one: T) => unknown = (o
   return asked.filter((one) => seen.size < seen.add(keyOf(one)).size);
 }
 
-/** Like {@link eachOnce}, in steps, for items whose keys take long to make. */
+/** Like {@link eachOnce}, but yields after each item. Use it when keys are expensive to compute. */
 export function* eachOnceInSteps<T>(asked: readonly T[], keyOf: (one: T) => string): Generator<void, T[]> {
   const keys = new Map<T, string>();
   for (const one of asked.length <= MAX_WITH_DUPLICATES ? [] : asked) {
@@ -69,7 +68,7 @@ export function indexOfBytes(bytes: Uint8Array, wanted: Uint8Array): number {
   return -1;
 }
 
-/** The order of UTF-16 units, which is Java's and the same in every locale. */
+/** Compares two strings by UTF-16 code units, as Java does. The order does not depend on the locale. */
 export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

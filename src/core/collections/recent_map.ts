@@ -13,7 +13,7 @@ export class RecentMap<Key, Value> {
   #old = new Map<Key, Value>();
   #turnsAtMs: number;
 
-  /** `nowMs` is a monotonic clock. */
+  /** Creates a map that keeps unused entries for at least `periodMs`. `nowMs` is a monotonic clock. */
   constructor(periodMs: number, nowMs: () => number) {
     assert(periodMs > 0, () => `a period must be positive, got ${periodMs}`);
     this.#periodMs = periodMs;

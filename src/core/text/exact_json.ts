@@ -12,10 +12,10 @@ import { decodeUtf8 } from "../bytes/utf8.ts";
  */
 const MAY_LOSE_PRECISION = /\d(?:[eE]|\.(?:\d*0(?!\d)|0{6})|[\d.]{15})|-0(?![\d.])/;
 
-/** A value that JSON.stringify writes as `text` (ECMAScript 2026); older runtimes have no such thing. */
+/** `JSON.rawJSON` (ECMAScript 2026), which makes JSON.stringify write a text verbatim. Undefined in older runtimes. */
 const { rawJSON } = JSON as { readonly rawJSON?: (text: string) => unknown };
 
-/** A number that JavaScript would write in another way. */
+/** A JSON number kept as its source text, because converting it to a JavaScript number would change its digits. */
 export class WrittenNumber {
   /** The number exactly as written in its JSON source. */
   readonly text: string;
@@ -24,7 +24,10 @@ export class WrittenNumber {
     this.text = text;
   }
 
-  /** For JSON.stringify. Throws where only {@link printExact} can write the text. */
+  /**
+   * Lets JSON.stringify write the number verbatim. Throws on runtimes without `JSON.rawJSON`; use {@link printExact}
+   * there.
+   */
   toJSON(): unknown {
     if (rawJSON === undefined) throw new TypeError("this runtime does not support JSON.rawJSON");
     return rawJSON(this.text);
@@ -50,7 +53,7 @@ export class WrittenJson {
 
 const NEEDS_PRINTING = new TypeError("raw JSON must be written with printExact");
 
-/** The number nearest to a {@link WrittenNumber}; any other value as it is. */
+/** Converts a {@link WrittenNumber} to the nearest JavaScript number. Returns any other value unchanged. */
 export function plainNumber(value: unknown): unknown {
   return value instanceof WrittenNumber ? Number(value.text) : value;
 }
@@ -64,7 +67,8 @@ export function isFields(value: unknown): value is Readonly<Record<string, unkno
 /** Converts a JSON value to an int64; null if it is not one. */
 export function longOf(value: unknown): Long | null {
   if (Number.isSafeInteger(value)) return value as number;
-  // Beyond 2^53-1, a value is a plain number only if JavaScript formats it with the same digits.
+  // Parses a large number from its text form. This is exact, because the JSON parser leaves it a plain number only if
+  // it prints with the original digits.
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
   const number = Number(value.text);
@@ -93,7 +97,7 @@ export function checkNesting(text: string): void {
   }
 }
 
-/** Like {@link parseExact}, for text whose nesting is known to be within the limit. */
+/** Like {@link parseExact}, but without the nesting check. The caller must have checked the depth. */
 export function parseDigits(text: string): unknown {
   const value: unknown = JSON.parse(text);
   return MAY_LOSE_PRECISION.test(text) ? new Parser(text).value() : value;
@@ -159,7 +163,7 @@ class Parser {
 /** A number, or true, false or null. */
 const WORD = /[^,\]}\s]+/y;
 
-/** Sets a field as JSON.parse does, whatever its name. */
+/** Sets an own property as JSON.parse does, even if its name is `__proto__`. */
 export function setField(target: object, name: string, value: unknown): void {
   if (name !== "__proto__") (target as Record<string, unknown>)[name] = value;
   else Object.defineProperty(target, name, { value, configurable: true, enumerable: true, writable: true });
@@ -177,7 +181,10 @@ export function printExact(value: unknown, indent = 0): string {
   }
 }
 
-/** `margin` is the prefix of each line. */
+/**
+ * Formats one JSON value recursively. `layout.margin` is the line break and indentation of the current level; it is
+ * empty for compact output.
+ */
 function printed(value: unknown, layout: { readonly margin: string; readonly indent: string }): string {
   if (typeof value === "bigint") return String(value);
   if (value instanceof WrittenNumber || value instanceof WrittenJson) return value.text;
@@ -193,7 +200,10 @@ function printed(value: unknown, layout: { readonly margin: string; readonly ind
   return `${open}${inner.margin}${items.join(`,${inner.margin}`)}${layout.margin}${close}`;
 }
 
-/** Scans the text without parsing it, because a parser would take seconds for very deep nesting. */
+/**
+ * Returns whether JSON text is nested deeper than {@link MAX_NESTING}. It only scans the text, because parsing very
+ * deep nesting would take seconds.
+ */
 function isTooDeep(text: string): boolean {
   let depth = 0;
   for (let at = 0; at < text.length; at++) {

@@ -1,8 +1,8 @@
-/** Reads IP addresses as text. */
+/** Parses and formats IP addresses. */
 
 /**
- * The 4 or 16 bytes of an address; null when the text is invalid. IPv4-mapped IPv6 addresses (`::ffff:10.0.0.1`), as
- * dual-stack sockets report them, give 4 bytes unless `keepsMapped`.
+ * Parses an IP address into 4 or 16 bytes; returns null if the text is invalid. Dual-stack sockets report IPv4-mapped
+ * addresses such as `::ffff:10.0.0.1`. These give 4 bytes, unless `keepsMapped` is set.
  */
 export function parseIp(text: string, options: { readonly keepsMapped?: boolean } = {}): Uint8Array | null {
   if (!text.includes(":")) return parseIpv4(text);
@@ -31,7 +31,7 @@ function parseIpv6(text: string): Uint8Array | null {
   return Uint8Array.from(groups.flatMap((group) => [group >> 8, group & 0xff]));
 }
 
-/** The groups of 16 bits on one side of a "::"; the last two may be an IPv4 address. */
+/** Parses the 16-bit groups on one side of a "::". The last two groups may be written as an IPv4 address. */
 function groupsOf(text: string): number[] | null {
   if (text === "") return [];
   const groups: number[] = [];
@@ -45,7 +45,7 @@ function groupsOf(text: string): number[] | null {
   return groups;
 }
 
-/** The text of an address of 4 or 16 bytes, the latter without shortening. */
+/** Formats an IP address of 4 or 16 bytes. IPv6 addresses are written in full, without "::". */
 export function formatIp(bytes: Uint8Array): string {
   if (bytes.length === 4) return bytes.join(".");
   const groups = Array.from({ length: 8 }, (_, index) => bytes[index * 2]! << 8 | bytes[index * 2 + 1]!);

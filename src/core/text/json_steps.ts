@@ -5,7 +5,7 @@
 
 import { checkNesting, endOfString, parseDigits, setField } from "./exact_json.ts";
 
-/** About how much is parsed in one step, in characters: a millisecond or two. */
+/** The approximate number of characters parsed in one step. Parsing them takes a millisecond or two. */
 const STEP_CHARACTERS = 65_536;
 /** Text that is nested deeper than this is not split, because each level of splitting scans the text again. */
 const CUT_LEVELS = 4;
@@ -24,7 +24,7 @@ function* valueIn(text: string, level: number): Generator<void, unknown> {
   let pieces = 0;
   let isBlank = false;
   for (const piece of piecesOf(text.slice(ends.from, ends.to))) {
-    // Only an empty array or object may have nothing between its brackets.
+    // Rejects a blank item next to a comma. Blank content is valid only in an empty array or object.
     isBlank ||= /^[ \t\n\r]*$/.test(piece);
     if (++pieces > 1 && isBlank) throw new SyntaxError("missing value next to a comma");
     if (isBlank) continue;
@@ -85,7 +85,7 @@ function* piecesOf(text: string): Generator<string> {
   let item = 0;
   let depth = 0;
   for (let at = 0; at <= text.length; at++) {
-    // The end counts as a comma.
+    // Treats the end of the text as a final comma.
     const code = at === text.length ? 0x2c : text.charCodeAt(at);
     if (code === 0x22) at = endOfString(text, at + 1);
     else if (code === 0x5b || code === 0x7b) depth++;
@@ -102,6 +102,6 @@ function* piecesOf(text: string): Generator<string> {
     yield text.slice(start, at);
     start = item;
   }
-  // An unterminated string consumes the rest of the text.
+  // If text is left over, an unterminated string has made the scan skip the end.
   if (start <= text.length) throw new SyntaxError("unterminated string");
 }

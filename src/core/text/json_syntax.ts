@@ -1,4 +1,4 @@
-/** Finds the place of a syntax error in JSON, which the messages of some runtimes leave out. */
+/** Finds the position of a JSON syntax error, because the error messages of some runtimes omit it. */
 
 import { endOfString } from "./exact_json.ts";
 
@@ -12,7 +12,7 @@ export function placeOfError(text: string): string {
   return ` at line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
 }
 
-/** Null for valid JSON. */
+/** Returns the index of the first syntax error in `text`, or null if it is valid JSON. */
 function errorAt(text: string): number | null {
   const tokens = /[[\]{}:,"]|[^[\]{}:,"\s]+/g;
   const open: string[] = [];

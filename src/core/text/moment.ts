@@ -3,7 +3,7 @@
 const FORM =
   /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?\s?(Z|[+-]\d{2}(?::?\d{2})?)?)?$/i;
 
-/** The same form, for a JSON schema. */
+/** The accepted date and time format, as a regular expression for JSON schemas. */
 export const MOMENT_PATTERN =
   "\\d{4}-\\d{2}-\\d{2}([Tt ]\\d{2}:\\d{2}(:\\d{2}([.,]\\d{1,9})?)?\\s?([Zz]|[+\\-]\\d{2}(:?\\d{2})?)?)?";
 

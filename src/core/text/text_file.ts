@@ -27,16 +27,16 @@ export function savedText(name: string, bytes: Uint8Array): string {
 }
 
 /**
- * Like `textOfFile`, but falls back to one byte per character. Use it for files in which that encoding affects only
- * comments, or for which Java expects that encoding.
+ * Like `textOfFile`, but falls back to ISO 8859-1 for invalid UTF-8. Use it for files that Java reads in that encoding,
+ * or in which only comments can be affected.
  */
 export function anyText(bytes: Uint8Array): string {
   return textOfFile(bytes) ?? latin1Of(bytes);
 }
 
 /**
- * Explains why a line is not valid JSON. Returns the parser's message, or a hint that an old program saved the file
- * with line endings that make it one line.
+ * Returns the error message for a line that is not valid JSON. If the file seems to use CR line endings, says so
+ * instead of quoting the parser.
  */
 export function notJson(line: string, error: unknown): string {
   return /\}\s*\r\s*\{/.test(line)
@@ -58,7 +58,7 @@ function lowByteOfPairs(bytes: Uint8Array): 0 | 1 | null {
   return zeros[1] === 0 && zeros[0]! > most ? 1 : null;
 }
 
-/** Decodes UTF-16 with the low byte first (0, little-endian) or second; null when a byte is missing. */
+/** Decodes UTF-16: little-endian if `lowByte` is 0, big-endian if it is 1. Returns null for an odd number of bytes. */
 function utf16(bytes: Uint8Array, lowByte: 0 | 1): string | null {
   if (bytes.length % 2 === 1) return null;
   const ordered = bytes.slice();

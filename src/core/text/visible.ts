@@ -3,7 +3,7 @@
  * reverse the surrounding text. These characters are shown as JSON escapes, so JSON text keeps its meaning.
  */
 
-/** C0, C1 and DEL, marks that change the direction of text, and the separators of lines and paragraphs. */
+/** Matches control characters (C0, C1, DEL), text direction marks, and Unicode line and paragraph separators. */
 const CONTROLS = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 
 const ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
@@ -12,12 +12,12 @@ function escaped(character: string): string {
   return ESCAPES[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-/** `text` in one line. */
+/** Escapes all control characters in `text`, including line breaks, so that the result is a single line. */
 export function visible(text: string): string {
   return text.replace(CONTROLS, escaped);
 }
 
-/** For whole lines of output: line endings and column separators are kept. */
+/** Like {@link visible}, but keeps newlines and tabs, for output with several lines or columns. */
 export function visibleLines(text: string): string {
   return text.replace(CONTROLS, (one) => one === "\n" || one === "\t" ? one : escaped(one));
 }

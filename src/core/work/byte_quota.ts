@@ -18,7 +18,7 @@ export class ByteQuota {
   #bytes = 0;
   #filledMs: number;
 
-  /** `rate` is in bytes a second, and may change at any time. */
+  /** Creates a quota. `rate` returns the limit in bytes per second, which may change at any time. */
   constructor(clock: { monotonicMs(): number }, rate: () => number) {
     this.#clock = clock;
     this.#rate = rate;
@@ -30,7 +30,10 @@ export class ByteQuota {
     return this.waitMs > 0;
   }
 
-  /** The delay until the next transfer, in milliseconds; at most a second at a time. */
+  /**
+   * The delay before the next transfer may start, in milliseconds. It is capped at one second, after which the caller
+   * checks again.
+   */
   get waitMs(): number {
     const rate = this.#rate();
     if (rate >= UNLIMITED) return 0;
@@ -39,7 +42,7 @@ export class ByteQuota {
     return rate <= 0 ? 1000 : Math.min(1000, Math.max(1, Math.ceil((1 - this.#bytes) / rate * 1000)));
   }
 
-  /** Counts bytes that were moved. */
+  /** Charges transferred bytes to the quota. */
   record(bytes: number): void {
     const rate = this.#rate();
     if (rate >= UNLIMITED) return;

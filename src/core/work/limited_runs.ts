@@ -11,7 +11,7 @@ export class LimitedRuns {
     this.#limit = limit;
   }
 
-  /** Resolves or rejects as the task does. */
+  /** Runs `task` as soon as the concurrency limit allows it, and returns its result. */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#running >= this.#limit) await new Promise<void>((resolve) => this.#waiting.pushLast(resolve));
     else this.#running++;

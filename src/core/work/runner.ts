@@ -1,6 +1,6 @@
 /**
- * Runs long work in steps, so that other requests are served in between. This is the only file that sets the length of
- * an event loop turn.
+ * Runs long work in steps, so that other requests are served in between. Only this file defines how long work may run
+ * in one turn (one iteration of the event loop).
  */
 
 import type { Steps } from "./steps.ts";
@@ -8,25 +8,31 @@ import type { Turns } from "./turns.ts";
 
 /** How long work may take in a turn of the event loop, in milliseconds. */
 const TURN_MS = 4;
-/** The time limit in milliseconds for work that begins after other work has used up the turn. */
+/**
+ * The time limit in milliseconds for work that starts when other work has already used up the current event loop
+ * iteration.
+ */
 const LATE_TURN_MS = 0.5;
-/** The time limit in milliseconds for background work in one turn. A request waits for at most one such turn. */
+/**
+ * The time limit in milliseconds for background work in one event loop iteration. So background work delays a request
+ * by at most about this long.
+ */
 const BACKGROUND_TURN_MS = 0.25;
-/** How long background work pauses after a turn while there are clients, in milliseconds. */
+/** How long background work sleeps between two time slices while clients are active, in milliseconds. */
 const PAUSE_MS = 1;
-/** Clients are active until this long after their last request, in milliseconds. */
+/** Clients count as active for this many milliseconds after their last request. */
 const ACTIVE_MS = 200;
 /** How many short steps run between two checks of the clock. */
 const QUICK_STEPS = 8;
-/** After a step that takes longer than this, in milliseconds, the clock is checked every time. */
+/** If steps take longer than this on average, in milliseconds, the clock is checked after every step. */
 const SLOW_STEP_MS = 0.05;
 
-/** The clock, and the function that ends a turn. */
+/** Access to the event loop: a clock, and a way to yield to other work. */
 export interface Loop {
   readonly clock: { monotonicMs(): number };
   readonly timers: {
     yield(): Promise<void>;
-    /** Records how long turns took. */
+    /** Records how long work has blocked the event loop. */
     readonly turns?: Turns;
     /**
      * Present only where computation takes no real time, as in the simulator. Takes a number of steps and returns their
@@ -37,10 +43,10 @@ export interface Loop {
 }
 
 /**
- * Information about client activity, which background work needs in order not to delay clients. Short turns would be
- * enough if the process had its own core. On a shared core, the operating system suspends a process that never sleeps
- * for many milliseconds at a time, and its clients wait too. So the work pauses after each turn while there are
- * clients.
+ * Lets background work detect active clients, and sleep between its time slices while there are any.
+ *
+ * Short slices alone would be enough on a dedicated core. On a shared core, the operating system suspends a process
+ * that never sleeps for many milliseconds at a time, which also delays its clients.
  *
  * Measured on two busy cores: without pauses the work did 300 MiB/s, and the p99 of produce requests rose from 1-5 ms
  * to 8-60 ms. With pauses it did 60 MiB/s, and the p99 rose from 1-4 ms to 3-6 ms.
@@ -52,13 +58,13 @@ interface Background {
   /** True for work that falls behind and must not pause. */
   readonly isUrgent?: boolean;
   /**
-   * Shared between consecutive runs of similar work, so that each run knows whether clients were active since the
-   * previous one.
+   * Tracks client activity across consecutive runs of the same kind of work, so that a new run knows whether clients
+   * were active since the previous one.
    */
   readonly clients?: RecentClients;
 }
 
-/** Detects clients by their activity. */
+/** Detects recent client activity by watching a counter of client operations. */
 export class RecentClients {
   readonly #activity: Background["activity"];
   #seenOperations: number;
@@ -80,25 +86,31 @@ export class RecentClients {
   }
 }
 
-/** Thrown once at a `yield` of cancelled work; its cleanup steps still run to completion. */
+/**
+ * The error that cancels work. It is thrown into the generator once, at a `yield`, so that cleanup steps can still run
+ * to completion.
+ */
 export class Stopped extends Error {
   override readonly name = "Stopped";
 }
 
-/** Describes a piece of work that runs in turns, including its name in metrics. */
+/** The options for running long work in steps. `what` is the work's name in metrics. */
 export interface Work {
   readonly loop: Loop;
   readonly what: string;
-  /** Given for work that no request waits for. */
+  /** Set for background work, which no request waits for. */
   readonly background?: Background;
   /**
-   * Whether to use short turns. Set for work that takes long anyway, so that its request can afford to wait for many
-   * turns.
+   * Whether to yield to the event loop after very short time slices. Set for requests that take long anyway, so that
+   * the extra delay does not matter.
    */
   readonly hasShortTurns?: boolean;
-  /** True once the work is cancelled; checked whenever other work may have run. */
+  /** Returns true once the work is cancelled. It is checked each time the work resumes. */
   readonly isStopped?: () => boolean;
-  /** Called when the work takes more than one turn. It returns a function that is called after the last step. */
+  /**
+   * Called if the work does not finish in its first time slice. The function that it returns is called after the last
+   * step.
+   */
   readonly hold?: () => (() => void) | undefined;
 }
 
@@ -115,7 +127,7 @@ export function runSteps<R>(steps: Steps<R>, work: Work): R | Promise<R> {
   return step.done === true ? step.value : run.goOn(step, work.hold?.());
 }
 
-/** Runs `task` in this turn, and records how long it blocked other work. */
+/** Runs `task` synchronously, and records how long it blocked the event loop. */
 export function inOneTurn<T>({ clock, timers }: Loop, what: string, task: () => T): T {
   const startMs = clock.monotonicMs();
   try {
@@ -135,16 +147,16 @@ class Run<R> {
   readonly #isShort: boolean;
   /** The time at which the work must yield to other work. */
   #untilMs: number;
-  /** When this turn began. */
+  /** The start time of the current time slice. */
   #startMs: number;
   /**
-   * The number of steps since the clock was last read, the number of steps until it is read again, and the time of the
-   * last reading.
+   * The number of steps since the clock was last read. It is read again after `#mayTake` steps; `#lookedMs` is the last
+   * reading.
    */
   #taken = 0;
   #mayTake = 1;
   #lookedMs: number;
-  /** Null when the work is not in the background. */
+  /** Tracks client activity for background work; null for other work. */
   readonly #clients: RecentClients | null;
   #isGivenUp = false;
 
@@ -164,7 +176,10 @@ class Run<R> {
       : background.clients ?? new RecentClients(background.activity);
   }
 
-  /** Runs steps from `first` on. Returns the step that ended the turn: the work's last step, or a step that waits. */
+  /**
+   * Runs steps, starting with `first`, until the work finishes, waits for a promise, or uses up its time slice. Returns
+   * the last step.
+   */
   takeTurn(first: Step<R>): Step<R> {
     let step = first;
     while (step.done !== true && !(step.value instanceof Promise) && !this.#isOver()) {
@@ -175,7 +190,7 @@ class Run<R> {
     return step;
   }
 
-  /** Runs all steps after `from`, in as many turns as they need. `onOver` is called after the last step. */
+  /** Runs all steps after `from`, yielding to the event loop as needed. `onOver` is called after the last step. */
   async goOn(from: Step<R>, onOver?: () => void): Promise<R> {
     let step = from;
     try {
@@ -186,7 +201,9 @@ class Run<R> {
     return step.value;
   }
 
-  /** The next step, after waiting for `awaited` or letting other work run. */
+  /**
+   * Waits for `awaited`, or yields to the event loop if it is not a promise. Then runs the next step and returns it.
+   */
   async #next(awaited: Promise<unknown> | void): Promise<Step<R>> {
     const { clock } = this.#loop;
     const fromMs = clock.monotonicMs();
@@ -202,8 +219,8 @@ class Run<R> {
     }
     // The waiting time is not counted for this work, because other work may have run during the wait.
     this.#startMs = this.#lookedMs = clock.monotonicMs();
-    // Does not start a fresh turn. Many requests may have waited for the same promise, and they must not each take a
-    // full turn now.
+    // Resumes the remaining time slice instead of starting a new one. Many requests may have waited for the same
+    // promise, and they must not each run for a full slice now.
     if (awaited instanceof Promise && this.#isShort) {
       this.#untilMs += this.#startMs - fromMs;
     }
@@ -220,7 +237,7 @@ class Run<R> {
     this.#mayTake = 1;
   }
 
-  /** Whether the turn must end; called after each step. */
+  /** Returns whether the current time slice is used up. Called after each step. */
   #isOver(): boolean {
     if (++this.#taken < this.#mayTake) return false;
     const { clock, timers } = this.#loop;

@@ -1,6 +1,6 @@
 /**
- * Shares one run of a task among many callers. A run serves every call made before the run began. A call made during a
- * run waits for the next run, because the current run may already have passed the part that the call needs.
+ * Coalesces concurrent calls of a task into shared runs. A call made during a run waits for the next run, because the
+ * current one may already have passed the part that the caller needs.
  */
 export class SharedRuns {
   readonly #task: () => Promise<void>;
@@ -12,7 +12,7 @@ export class SharedRuns {
     this.#task = task;
   }
 
-  /** Resolves or rejects with the first run that begins now or later. */
+  /** Requests a run of the task. Settles with the result of a run that starts no earlier than this call. */
   run(): Promise<void> {
     if (!this.#isRunning) return this.#begin();
     this.#next ??= Promise.withResolvers();

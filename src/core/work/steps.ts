@@ -6,23 +6,23 @@
 /** Long work with the result `R`. `yield` allows other work to run; `yield promise` waits for the promise. */
 export type Steps<R> = Generator<Promise<unknown> | void, R, unknown>;
 
-/** Steps that never wait for a promise, so they can all run in one turn. */
+/** Steps that never wait for a promise, so they can also be run synchronously. */
 export type PlainSteps<R> = Generator<void, R, unknown>;
 
-/** Up to this many promises are waited for together. */
+/** {@link mapInGroups} processes a list of up to this many items concurrently, as one group. */
 const MOST_TOGETHER = 32;
 /**
- * Longer lists are processed in groups of this size, because each item takes memory and competes with other work for
- * the disk.
+ * The group size for lists longer than `MOST_TOGETHER`. It is small, because each running item uses memory and competes
+ * for the disk.
  */
 const GROUP = 8;
 
-/** Whether something is work that is still to be done. */
+/** Returns whether `work` is a generator of steps, as opposed to a finished result. */
 export function isSteps<R>(work: R | Steps<R>): work is Steps<R> {
   return typeof work === "object" && work !== null && "next" in work && Symbol.iterator in work;
 }
 
-/** The result of work, of a promise, or a plain value. */
+/** Returns the final value of `work`, which may be a generator of steps, a promise or a plain value. */
 export function* outcomeOf<R>(work: R | Promise<R> | Steps<R | Promise<R>>): Steps<R> {
   const outcome = isSteps(work) ? yield* work : work;
   return outcome instanceof Promise ? yield* waitFor(outcome) : outcome;
@@ -40,7 +40,7 @@ function* andThenInSteps<R, T>(work: Steps<R>, next: (result: R) => T): Steps<T>
   return next(yield* work);
 }
 
-/** Runs all steps in this turn and returns their result. */
+/** Runs all steps synchronously and returns their result. */
 export function finish<R>(steps: PlainSteps<R>): R {
   let step;
   do step = steps.next(); while (step.done !== true);
@@ -54,7 +54,10 @@ export function* waitFor<T>(promise: Promise<T>): Steps<T> {
   return settled![0];
 }
 
-/** `items.map(make)`. The state that `make` reads may change between two items. */
+/**
+ * Like `items.map(make)`, but yields between items. Other work may therefore change shared state between two calls of
+ * `make`.
+ */
 export function* mapSteps<T, R>(
   items: readonly T[],
   make: (item: T, index: number) => R,
@@ -67,7 +70,7 @@ export function* mapSteps<T, R>(
   return made;
 }
 
-/** `Promise.all(items.map(make))`, with a step between two items. All tasks have begun after the last step. */
+/** Starts `make` for each item, yielding between items. Returns one promise for all results, without waiting for it. */
 export function* begin<T, R>(
   items: readonly T[],
   make: (item: T) => Promise<R>,
@@ -84,8 +87,8 @@ export function* begin<T, R>(
 }
 
 /**
- * `Promise.all(items.map(make))`, with a step between two items. A long list is awaited in groups, to bound memory. If
- * `make` returns plain values, nothing waits.
+ * Like `Promise.all(items.map(make))`, but yields between items. A long list is awaited in groups, to limit memory use.
+ * If `make` returns plain values, nothing is awaited.
  */
 export function* mapInGroups<T, R>(items: readonly T[], make: (item: T) => R | Promise<R>): Steps<R[]> {
   const size = items.length <= MOST_TOGETHER ? MOST_TOGETHER : GROUP;

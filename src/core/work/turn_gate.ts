@@ -1,6 +1,6 @@
 /**
- * Lets a few callers start in each turn of the event loop, in arrival order. When thousands arrive at once, as after a
- * restart of a node or a network, other work waits for only a few of them.
+ * Limits how many callers may start in each iteration of the event loop; the rest wait in arrival order. So a burst of
+ * thousands, as after a node or network restart, does not block other work.
  */
 
 import { Deque } from "../collections/deque.ts";
@@ -8,24 +8,30 @@ import { Deque } from "../collections/deque.ts";
 export class TurnGate {
   readonly #perTurn: number;
   readonly #nextTurn: () => Promise<void>;
-  /** How many have begun in this turn. */
+  /** The number of callers that have started in the current event loop iteration. */
   #begun = 0;
   readonly #waiting = new Deque<() => void>();
 
-  /** `nextTurn` resolves in a later turn. */
+  /**
+   * Creates a gate that admits `perTurn` callers per event loop iteration. `nextTurn` must resolve in a later
+   * iteration.
+   */
   constructor(perTurn: number, nextTurn: () => Promise<void>) {
     this.#perTurn = perTurn;
     this.#nextTurn = nextTurn;
   }
 
-  /** Null when the caller may start now, as in most cases; otherwise a promise that resolves when it may. */
+  /**
+   * Returns null if the caller may start now, which is the usual case. Otherwise returns a promise that resolves when
+   * it may start.
+   */
   pass(): Promise<void> | null {
     if (this.#begun === this.#perTurn) return new Promise((resolve) => this.#waiting.pushLast(resolve));
     if (this.#begun++ === 0) void this.#countTurns();
     return null;
   }
 
-  /** Runs until a turn in which no request starts. */
+  /** Admits waiting callers in each event loop iteration, until an iteration has none to admit. */
   async #countTurns(): Promise<void> {
     do {
       await this.#nextTurn();

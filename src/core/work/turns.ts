@@ -1,26 +1,32 @@
 /**
- * Records how long event loop turns took, and which work ran in them. There is only one thread, so a long turn delays
- * everything else.
+ * Records how long each kind of work blocks the event loop in one turn (one iteration). There is only one thread, so a
+ * long turn delays everything else.
  */
 
-/** Only turns of at least this many milliseconds are recorded under the name of their work. */
+/** Work is recorded by name only if it blocks the event loop for at least this many milliseconds. */
 export const LONG_TURN_MS = 5;
-/** Shorter work does not count for {@link Turns.spentMs}, in milliseconds. */
+/** Work that takes less than this many milliseconds is not added to {@link Turns.spentMs}. */
 const MIN_RECORDED_MS = 0.25;
-/** The minimum time that a turn is remembered, in milliseconds; the maximum is twice as long. */
+/** The length of one statistics period, in milliseconds. A recorded duration is kept for one to two periods. */
 const PERIOD_MS = 5 * 60_000;
 /** How many long turns are kept until {@link Turns.explain} needs them. */
 const MAX_RECENT = 128;
-/** The name for delays that no recorded turn explains: unrecorded work, or other processes. */
+/**
+ * The label for event loop delays that no recorded work explains. They come from unrecorded work or from other
+ * processes.
+ */
 const UNKNOWN = "unknown";
 
-/** A turn in monotonic milliseconds. */
+/** A period in which work blocked the event loop, in monotonic milliseconds. */
 interface Turn {
   readonly startMs: number;
   readonly endMs: number;
 }
 
-/** The longest turns of the last minutes, by kind of work: the name of an API, an HTTP path, or a task of the node. */
+/**
+ * Tracks the longest event loop blocking times of the last minutes, by kind of work: an API name, an HTTP path, or a
+ * background task.
+ */
 export class Turns {
   #periodStartMs = 0;
   #before = new Map<string, number>();
@@ -31,14 +37,14 @@ export class Turns {
   #spentMs = 0;
 
   /**
-   * `nextTurn` schedules a task for the end of the current event loop turn. Without it, this class cannot tell one turn
-   * from the next.
+   * `nextTurn` schedules a callback for the end of the current event loop iteration. Without it, {@link spentMs} stays
+   * 0.
    */
   constructor(nextTurn: ((task: () => void) => void) | null = null) {
     this.#nextTurn = nextTurn;
   }
 
-  /** How much recorded work this turn has done already, in milliseconds. */
+  /** The time that recorded work has already used in the current event loop iteration, in milliseconds. */
   get spentMs(): number {
     return this.#spentMs;
   }
@@ -54,8 +60,8 @@ export class Turns {
   }
 
   /**
-   * Accounts for the delay of a timer that was due at `dueMs` and fired at `nowMs`. The longest period without recorded
-   * work is recorded as unknown. Must be called at regular intervals.
+   * Attributes the lateness of a timer that was due at `dueMs` and fired at `nowMs`. The longest part of the delay that
+   * no recorded work explains is recorded as "unknown". Must be called at regular intervals.
    */
   explain(dueMs: number, nowMs: number): void {
     let explainedToMs = dueMs;

@@ -1,4 +1,4 @@
-/** The files of the page, compressed once, with their cache and security headers. */
+/** Serves the dashboard's static files, compressed once, with cache and security headers. */
 
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
@@ -41,7 +41,10 @@ interface Asset {
 
 let assets: ReadonlyMap<string, () => Asset> | undefined;
 
-/** The files by their public names. Every name except that of the HTML page contains a hash of the file's contents. */
+/**
+ * Builds the map of static files by public name. Every name except that of the HTML page contains a hash of the file's
+ * content.
+ */
 function publish(): Map<string, () => Asset> {
   const published = new Map<string, () => Asset>();
   const renamed: (readonly [string, string])[] = [];
@@ -79,8 +82,8 @@ export function pageResponse(request: Request): Response {
 }
 
 /**
- * The response for a file that the page references; null if there is no such file. The file's name changes with its
- * contents.
+ * Returns the response for a static file, or null if there is no such file. It may be cached forever, because the
+ * file's name changes with its content.
  */
 export function assetResponse(request: Request, name: string): Response | null {
   const asset = name === PAGE ? null : assetOf(name);

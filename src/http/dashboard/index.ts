@@ -1,4 +1,4 @@
-/** The dashboard: a page at `/`, the files that the page references, and the events that it shows. */
+/** The dashboard's routes: the HTML page at `/`, its static files, and its stream of live events. */
 
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
@@ -49,7 +49,10 @@ async function historyResponse(
   });
 }
 
-/** Keeps offsets and times exact, and rounds rates to visible precision. */
+/**
+ * Rounds a value for the history response. Small fractional rates keep four significant digits; offsets and times
+ * become whole numbers.
+ */
 function shortened(value: number): number {
   return Number.isInteger(value) || value > 1e6 ? Math.round(value) : Number(value.toPrecision(4));
 }

@@ -20,10 +20,10 @@ export interface BrokerLayout {
 }
 
 export interface PartitionLayout {
-  /** -1 for none. */
+  /** The broker id of the leader; -1 if there is none. */
   readonly leader: number;
   readonly leaderEpoch: number;
-  /** In the order of preference. */
+  /** The broker ids of the replicas, with the preferred leader first. */
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
 }
@@ -36,14 +36,14 @@ export interface TopicLayout {
 }
 
 export interface Layout {
-  /** Rises with every change. */
+  /** The version of this layout. It increases with every change. */
   readonly version: number;
   readonly clusterId: string;
   /** The node that serves the page; -1 for `sluice dashboard`. */
   readonly nodeId: number;
   readonly software: string;
   readonly brokers: readonly BrokerLayout[];
-  /** By name. */
+  /** The topics, sorted by name. */
   readonly topics: readonly TopicLayout[];
   /** The number of topics that are left out, because the cluster has too many partitions. */
   readonly omittedTopics?: number;
@@ -62,14 +62,14 @@ export interface MemberPicture {
   readonly assigned: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 }
 
-/** A pulse has at most this many groups, the first by name. */
+/** The maximum number of groups in a live update. The first ones by name are included. */
 export const MAX_GROUPS = 2_000;
 
 export interface GroupPicture {
   readonly groupId: string;
-  /** As Kafka names it: Empty, Stable, ... */
+  /** The group's state, with Kafka's names, such as Empty or Stable. */
   readonly state: string;
-  /** classic, consumer, ... */
+  /** The group's type, such as classic or consumer. */
   readonly type: string;
   readonly assignor: string;
   readonly coordinator: number;
@@ -92,19 +92,19 @@ export interface ReplicaPicture {
   readonly topic: string;
   readonly partition: number;
   readonly sizeBytes: number;
-  /** In records. */
+  /** The replica's lag, in records. */
   readonly lag: number;
-  /** From the leader, when the partition has remote storage. */
+  /** The remote storage state. Only the leader reports it, and only if the partition uses remote storage. */
   readonly remote?: RemotePicture;
 }
 
-/** A partition in remote storage; `failure` is empty when the store works. */
+/** The state of a partition in remote storage. `failure` is the error message, or empty if there is no error. */
 export type RemotePicture = RemoteStorageState & { readonly failure: string };
 
 export interface DiskPicture {
   readonly broker: number;
   readonly path: string;
-  /** -1 when unknown. */
+  /** The size of the disk in bytes; -1 if unknown. */
   readonly totalBytes: number;
   readonly usableBytes: number;
 }
@@ -123,51 +123,52 @@ export type LocalPicture = Pick<
 >;
 
 export interface Pulse {
-  /** In Unix milliseconds. */
+  /** The time of this update, in Unix milliseconds. */
   readonly atMs: number;
   /** The version of the layout that defines the order of the offsets. */
   readonly version: number;
   /** The offset up to which the node that serves the page has applied the metadata log; -1 for `sluice dashboard`. */
   readonly metadataOffset: number;
-  /** By topic; null before the leaders have answered. */
+  /** The offsets of each topic, in the layout's order; null until the leaders have responded. */
   readonly offsets: readonly TopicOffsets[] | null;
   /**
-   * When the leaders responded, in Unix milliseconds. With many partitions, offsets are not fetched for every pulse.
+   * The time at which `offsets` was fetched, in Unix milliseconds. With many partitions, offsets are not fetched for
+   * every update.
    */
   readonly offsetsAtMs: number;
-  /** Null when it has not changed since the last pulse. */
+  /** The consumer groups; null if they were not refreshed since the previous update. */
   readonly groups: readonly GroupPicture[] | null;
-  /** Null while no quorum answers. */
+  /** The state of the metadata quorum; null while no controller responds. */
   readonly quorum: QuorumPicture | null;
   /** Set when the user may not describe the quorum, or the cluster has none. */
   readonly isQuorumHidden?: true;
-  /** Null when it has not changed since the last pulse. */
+  /** The disk and replica sizes; null if they were not refreshed since the previous update. */
   readonly storage: StoragePicture | null;
   readonly local: LocalPicture | null;
   /** The transactions that have been open for more than two seconds, oldest first; null when unchanged. */
   readonly transactions: readonly TransactionPicture[] | null;
 }
 
-/** The recorded last hour: values by series, in the order of the times. */
+/** The recorded history of the last hour, as time series with a common time axis. */
 export interface Past {
-  /** Unix seconds, ascending. */
+  /** The time of each sample, in Unix seconds, ascending. */
   readonly times: readonly number[];
-  /** Null where nothing is known. */
+  /** The values of each series, one for each entry of `times`; null where the value is unknown. */
   readonly series: Readonly<Record<string, readonly (number | null)[]>>;
 }
 
 /** The response to the page's first request. It says which features the page may show besides the cluster. */
 export interface Session {
-  /** Whether there is a failure laboratory, as with `sluice demo`. */
+  /** Whether the failure injection screen is available, which is the case only in `sluice demo`. */
   readonly demo: boolean;
-  /** Only with `sluice dashboard`. */
+  /** Set only when the page is served by `sluice dashboard`. */
   readonly remote?: {
     readonly isReadOnly: boolean;
     readonly hasRegistry: boolean;
-    /** The name of this cluster, and the addresses of all, relative to the page. */
+    /** The name of the shown cluster. `clusters` lists all clusters, with URLs relative to the page. */
     readonly cluster: string;
     readonly clusters: readonly { readonly name: string; readonly href: string }[];
-    /** Null without a login. */
+    /** The name of the logged-in user; null if there is no login. */
     readonly user: string | null;
   };
 }

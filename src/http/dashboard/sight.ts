@@ -4,9 +4,9 @@ import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../se
 import type { Sender } from "../sender.ts";
 import type { GroupPicture, Layout, Pulse } from "./picture.ts";
 
-/** The part of one layout, and of its pulses, that one user may see. */
+/** Filters one layout, and the live updates that belong to it, by the permissions of one user. */
 export class Sight {
-  /** Changes when the visible layout does. */
+  /** A key that changes whenever the layout visible to this user changes. */
   readonly key: string;
   /** Whether the user may describe the cluster and all its topics. */
   readonly isWhole: boolean;

@@ -11,13 +11,13 @@ import type { Pulse } from "./picture.ts";
 import { Sampler } from "./sampling/sampler.ts";
 import { Sight } from "./sight.ts";
 
-/** More pages at the same time are refused. */
+/** The maximum number of dashboard pages that may be open at once. Further pages are rejected. */
 const MAX_WATCHERS = 64;
 const PERIOD_MS = 1_000;
-/** Events that a page may leave unread. */
+/** The maximum number of unread events queued for one page. */
 const MAX_UNREAD = 8;
 
-/** An event of `text/event-stream`. */
+/** Encodes one server-sent event (`text/event-stream`). */
 function eventBytes(name: string, data: unknown): Uint8Array<ArrayBuffer> {
   return encodeUtf8(`event: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
 }
@@ -28,7 +28,8 @@ interface Watcher {
   readonly sender: Sender;
   readonly sink: Sink;
   /**
-   * Identifies the page's current layout; empty when the page needs everything, because it is new or missed an event.
+   * Identifies the layout that the page last received. Empty if the page needs a full update, because it is new or has
+   * missed an event.
    */
   layoutKey: string;
 }
@@ -42,7 +43,7 @@ export class Watch {
     this.#context = context;
   }
 
-  /** The events from now on; null when too many pages are open already. */
+  /** Opens the event stream for one page. Returns null if too many pages are open, or the node is stopping. */
   open(sender: Sender = anybody): ReadableStream<Uint8Array<ArrayBuffer>> | null {
     if (this.#watchers.size >= MAX_WATCHERS || this.#context.stopping?.aborted === true) return null;
     let watcher: Watcher;
@@ -86,11 +87,11 @@ export class Watch {
     }
     this.#isRunning = false;
     if (this.#context.stopping?.aborted) return this.#end();
-    // A page may have opened between the check of the list and this line.
+    // Restarts sampling if a page has opened while the loop was ending.
     if (this.#watchers.size > 0) this.#begin();
   }
 
-  /** Sleeps, but not when the node is about to stop. */
+  /** Sleeps for `restMs`, but wakes early if the node starts to stop. */
   async #rest(restMs: number): Promise<void> {
     const { timers, stopping } = this.#context;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -108,7 +109,7 @@ export class Watch {
     this.#watchers.clear();
   }
 
-  /** A remote cluster is unreachable, or refuses the login. */
+  /** Sends a sampling error to all pages, for example when a remote cluster is unreachable or rejects the login. */
   #tellFailure(error: unknown): void {
     const bytes = eventBytes("problem", { detail: messageOf(error) });
     for (const { sink } of this.#watchers) if ((sink.desiredSize ?? 0) > 0) sink.enqueue(bytes);

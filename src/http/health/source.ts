@@ -1,17 +1,17 @@
 /** The health checks of a node. */
 
-/** One check. */
+/** The result of one health check. */
 export interface HealthCheck {
-  /** A word or a few, joined by hyphens: `metadata`, `registration`, `log-directories`, ... */
+  /** The name of the check, such as `metadata`, `registration` or `log-directories`. */
   readonly name: string;
   readonly status: "up" | "down";
-  /** A sentence for people. */
+  /** A human-readable description of the result. */
   readonly detail: string;
-  /** Whether clients cannot be served while this is down. */
+  /** Whether the node counts as not ready while this check is down. */
   readonly isNeededForReady: boolean;
 }
 
 export interface HealthSource {
-  /** Runs all checks; quick enough for once a second. */
+  /** Runs all checks. It is cheap enough to be called once a second. */
   checks(): readonly HealthCheck[];
 }

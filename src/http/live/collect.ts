@@ -1,11 +1,11 @@
 /**
- * Collects samples from the iterators of the metrics, which yield null now and then so that other requests are served
+ * Collects metric samples from an iterator. The iterator yields null now and then, so that other requests can be served
  * in between.
  */
 
 import type { PlainSteps } from "../../core/work/steps.ts";
 
-/** All samples; `onFound` is called for each. */
+/** Returns all non-null samples, yielding after each item. `onFound` is called for each sample. */
 export function* collect<T>(
   things: Iterable<T | null>,
   onFound: (thing: T) => void = () => {},

@@ -54,16 +54,16 @@ export interface LiveTopic extends TrafficRates {
 
 /** A group's progress in one partition. */
 interface LiveGroupPartition extends Omit<GroupPartitionSample, "lag" | "lagSeconds"> {
-  /** In records; null when the partition is not led here. */
+  /** The lag in records; null if this node does not lead the partition. */
   readonly lag: number | null;
   /** The age in seconds of the first unconsumed record; null when unknown. */
   readonly lagSeconds: number | null;
 }
 
-/** A group that is coordinated here. */
+/** A group that this node coordinates. */
 export interface LiveGroup {
   readonly groupId: string;
-  /** As Kafka names it: Empty, Stable, PreparingRebalance, CompletingRebalance, ... */
+  /** The group's state, with Kafka's names, such as Empty, Stable or PreparingRebalance. */
   readonly state: string;
   readonly members: number;
   /** The total lag over all partitions whose lag is known. */
@@ -91,12 +91,12 @@ export type LiveQuorum = Omit<QuorumSample, "applyLagMs" | "elections" | "commit
 export interface LiveProcess extends Pick<ProcessSample, "residentBytes" | "heapUsedBytes"> {
   /** CPU use over the window, as a percentage of one core. */
   readonly cpuPercent: number;
-  /** The longest that the event loop kept a timer waiting in the window, in milliseconds. */
+  /** The longest event loop delay in the measurement window, in milliseconds. */
   readonly maxLoopDelayMs: number;
 }
 
 export interface LiveSnapshot {
-  /** In Unix milliseconds. */
+  /** The time of the snapshot, in Unix milliseconds. */
   readonly atMs: number;
   /** The measurement period of the rates, in milliseconds; 0 in the first snapshot, where all rates are 0. */
   readonly windowMs: number;

@@ -29,9 +29,9 @@ import type {
   QuorumSample,
 } from "../../metrics/samples.ts";
 
-/** Within this time all requests get the same snapshot, in milliseconds. */
+/** How long a snapshot is cached and shared between requests, in milliseconds. */
 const SHARED_FOR_MS = 900;
-/** Rates are over about this long. */
+/** The approximate period over which rates are measured, in milliseconds. */
 const WINDOW_MS = 4_000;
 
 type Counted = Pick<Traffic, "bytesIn" | "bytesOut" | "recordsIn" | "recordsOut">;
@@ -52,7 +52,9 @@ interface CountedApi {
   readonly counts: readonly number[];
 }
 
-/** The dependencies of the recorder; `lateMs` is the event loop's delay since the last sample. */
+/**
+ * The dependencies of the recorder. `takeMaxLoopDelayMs` returns the longest event loop delay since its previous call.
+ */
 export interface LiveParts {
   readonly context: Omit<HttpContext, "live" | "past">;
   readonly takeMaxLoopDelayMs: () => number;
@@ -68,7 +70,7 @@ export class LiveRecorder {
     this.#parts = parts;
   }
 
-  /** The current activity. */
+  /** Returns a snapshot of the node's current activity. A recent snapshot is reused. */
   snapshot(): Promise<LiveSnapshot> {
     const { clock } = this.#parts.context;
     const newest = this.#samples.at(-1);
@@ -226,7 +228,10 @@ class Rates {
     return percentilesOf(counts, now.boundsMs);
   }
 
-  /** For a partition that was missing from the first sample, the whole count is new. */
+  /**
+   * Computes traffic rates from two counter samples. If `before` is missing, as for a new partition, its counters are
+   * taken as 0.
+   */
   #rates(now: Counted, before: Counted | undefined): TrafficRates {
     const perSecond = (kind: keyof Counted) => this.#perSecond(now[kind] - (before?.[kind] ?? 0));
     return {
@@ -275,7 +280,10 @@ function livePartition(one: PartitionSample, rates: Rates): LivePartition {
   };
 }
 
-/** The topics of `partitions`; `shown` has their displayed form, in the same order. */
+/**
+ * Groups partitions by topic and sums their rates. `shown` holds the live data of each entry of `partitions`, in the
+ * same order.
+ */
 function topicsOf(partitions: readonly PartitionSample[], shown: readonly LivePartition[]): LiveTopic[] {
   return [...Map.groupBy(shown, (_, index) => partitions[index]!.topic)].map(([name, live]) => {
     const sum = (kind: keyof TrafficRates) => live.reduce((all, one) => all + one[kind], 0);
@@ -310,13 +318,13 @@ function groupOf({ groupId, state, members, partitions }: GroupSample): LiveGrou
   };
 }
 
-/** The replicas of the cluster by broker, and the partitions without a leader. */
+/** The replica counts of each broker, and the number of partitions without a leader. */
 interface PlacedReplicas {
   readonly byBroker: ReadonlyMap<number, { leaders: number; replicas: number; outOfSync: number }>;
   readonly offline: number;
 }
 
-/** Counts the placed replicas, one partition per step. */
+/** Counts the leaders, replicas and out-of-sync replicas of each broker. Yields after each partition. */
 function* placedReplicas(image: MetadataImage): Generator<void, PlacedReplicas> {
   const byBroker = new Map<number, { leaders: number; replicas: number; outOfSync: number }>();
   let offline = 0;

@@ -1,6 +1,6 @@
 /**
- * Protects the logins of a cluster whose listeners all need one while its HTTP port does not. Otherwise an anonymous
- * request could create a user, or change the configs of a listener.
+ * Protects a cluster whose Kafka listeners all require authentication while its HTTP port does not. Otherwise an
+ * anonymous HTTP request could create a user or change a listener's configs.
  */
 
 import { pathOf } from "../origin/url.ts";

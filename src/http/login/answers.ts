@@ -1,9 +1,9 @@
-/** The responses of the login, for people and for programs. */
+/** Helpers for the responses of HTTP authentication, to browsers and to programs. */
 
 import { pathOf } from "../origin/url.ts";
 import { Problem, problemResponse, type ProblemStatus } from "../rest/problem.ts";
 
-/** A refusal that must not be cached. */
+/** Builds an error response that must not be cached. */
 export function refusal({ url }: Request, status: ProblemStatus, detail: string): Response {
   return problemResponse(
     new Problem(status, detail, { headers: { "cache-control": "no-store" } }),

@@ -25,9 +25,9 @@ export interface AuthenticatorParts {
   readonly refusalDelayMs: () => number;
   checkPassword(name: string, password: string): Promise<boolean>;
   readonly digestOf: DigestOf;
-  /** For a server with several logins. */
+  /** The name of the session cookie. Set it if one server has separate logins for several clusters. */
   readonly cookieName?: string;
-  /** Null when bearer tokens are not accepted. */
+  /** Validates a bearer token; null if bearer tokens are not accepted. */
   readonly checkToken: CheckToken | null;
 }
 
@@ -36,7 +36,7 @@ const MAX_CHECKS = 100;
 const MAX_REFUSALS_PER_SECOND = 10;
 const MAX_FORM_BYTES = 8_192;
 
-/** The principal, or the reason of the refusal; null when the request has no credentials. */
+/** The result of authentication: the principal, an error message, or null if the request has no credentials. */
 type Found = Principal | string | null;
 
 export class Authenticator {
@@ -52,7 +52,10 @@ export class Authenticator {
     this.#refusals = new BoundedLog(parts.logger, nowMs, { maxPerSecond: MAX_REFUSALS_PER_SECOND });
   }
 
-  /** The principal of a request; without a login, a response that explains how to log in. */
+  /**
+   * Authenticates a request, and handles `/login` and `/logout`. Returns the principal, or else the response to send,
+   * such as a 401 or a redirect.
+   */
   async identify(request: Request, info: HttpRequestInfo): Promise<Principal | Response> {
     const pathname = pathOf(request.url);
     if (pathname === "/login") return await this.#onLogin(request, info);
@@ -110,8 +113,8 @@ export class Authenticator {
     const form = new URLSearchParams(await request.text());
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
-    // Reads the digest before the check. If the password changes during the check, the new password must not count as
-    // checked.
+    // Reads the password digest before checking the password. If the password changes during the check, the session is
+    // then tied to the old one and is invalid.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {
@@ -172,7 +175,7 @@ function isSecure({ url, headers }: Request): boolean {
     headers.get("origin")?.startsWith("https:") === true;
 }
 
-/** Accepts only paths of this node, whatever the link contains. */
+/** Returns `next` if it is a local path, and "/" otherwise, so that a link cannot redirect to another site. */
 function ownPath(next: string | null): string {
   return next !== null && /^\/(?![/\\])[\x21-\x7e]*$/.test(next) ? next : "/";
 }

@@ -18,24 +18,24 @@ import { pathOf } from "../origin/url.ts";
 
 const LOGIN_HINT = "Authentication is disabled on this node; enable it with http.login=true.";
 
-/** Identifies the sender of a request, or answers the request itself. */
+/** Authenticates a request. Returns its principal, or a response to send instead of handling the request. */
 export type Identify = (
   request: Request,
   info: HttpRequestInfo,
 ) => Principal | Response | Promise<Principal | Response>;
 
-/** The services that decide about the rights of senders. */
+/** The dependencies of the permission check. */
 export interface AuthorizationParts {
-  /** The paths without a login: "health", "metrics". */
+  /** The endpoints that need no login: "health", "metrics", or both. */
   readonly open: readonly string[];
-  /** Changes whenever users or their rights may have changed. */
+  /** Returns a value whose identity changes whenever users or their permissions may have changed. */
   metadata(): unknown;
   readonly digestOf: DigestOf;
-  /** Whether a client has a right; a refusal is logged. */
+  /** Returns whether a client has a permission, and logs a denial. */
   allows(client: Client, need: Need): boolean;
-  /** Whether a client has a right; a refusal is not logged. */
+  /** Returns whether a client has a permission, without logging a denial. */
   has(client: Client, right: Right, name?: string): boolean;
-  /** Whether a request with this need creates a topic. */
+  /** Returns whether a request that needs this permission would create a topic. */
   makesTopic(need: Need): boolean;
   /** Adds a change to the audit log. */
   noteChange(client: Client, method: string, path: string): void;
@@ -54,7 +54,7 @@ export class Authorization {
       const pathname = pathOf(request.url);
       const part = /^\/(health|metrics)(\/|$)/.exec(pathname)?.[1];
       if (part !== undefined && this.#parts.open.includes(part)) return await handler(request, info);
-      // Preflight requests of browsers never have a login.
+      // Lets CORS preflight requests pass, because browsers never send credentials with them.
       if (request.method === "OPTIONS") return await handler(request, info);
       const principal = await identify(request, info);
       if (principal instanceof Response) return principal;
@@ -106,7 +106,7 @@ export class Authorization {
   }
 }
 
-/** The refusal, as a page for browsers. */
+/** Builds the 403 response: an HTML page for browsers, and JSON for programs. */
 function refuse(request: Request, principal: Principal, missing: readonly Need[]): Response {
   if (!wantsPage(request)) return refusal(request, 403, missingRightsText(principal, missing));
   const more = principal === ANONYMOUS ? { way: LOGIN_HINT } : { logout: relativePath(request, "/logout") };
@@ -123,7 +123,7 @@ function lackOf(principal: Principal, missing: readonly Need[]): string {
   return `${principalText(principal)} may not ${missing.map(textOf).join(" and ")}.`;
 }
 
-/** As in `READ topic orders`. */
+/** Formats a required permission, such as `READ topic orders`. */
 function textOf({ right: { operation, resourceType }, name }: Need): string {
   const type = nameOf(ResourceType, resourceType).toLowerCase();
   const resource = resourceType === ResourceType.CLUSTER

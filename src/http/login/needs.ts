@@ -1,4 +1,6 @@
-/** The permissions that an HTTP request needs: those of its route, or full access if it has no route. */
+/**
+ * Determines the permissions that an HTTP request needs. A request without a known route needs ALTER on the cluster.
+ */
 
 import { ResourceType } from "../../security/acl/names.ts";
 import { ClusterRight, type Right, TopicRight } from "../../security/acl/rights.ts";
@@ -6,18 +8,21 @@ import { isRegistryPath } from "../registry/paths.ts";
 import { matcherOf } from "../rest/match.ts";
 import { matchRoute } from "../rest/routes.ts";
 
-/** A right on a resource. Without a name, it applies to the cluster or to all topics. */
+/** A permission that a request needs. If `name` is null, it is needed on the cluster or on all topics. */
 export interface Need {
   readonly right: Right;
   readonly name: string | null;
-  /** Whether DESCRIBE on any one topic is enough instead. */
+  /** If set, DESCRIBE on any one topic is accepted instead of `right`. */
   readonly orAnyTopic?: true;
 }
 
 const ALL: readonly Right[] = [ClusterRight.DESCRIBE, TopicRight.DESCRIBE];
 const UNKNOWN: readonly Need[] = [{ right: ClusterRight.ALTER, name: null }];
 
-/** The dashboard shows each user their part of the cluster. */
+/**
+ * The dashboard paths that need only DESCRIBE on the cluster or on some topic, because their content is filtered per
+ * user.
+ */
 const DASHBOARD = ["/", "/dashboard/events", "/dashboard/history"];
 const SOME_SIGHT: readonly Need[] = [{ right: ClusterRight.DESCRIBE, name: null, orAnyTopic: true }];
 
@@ -35,7 +40,7 @@ const pages: readonly (readonly [string, readonly Right[]])[] = [
 
 const matchPage = matcherOf(pages.map(([path, needs]) => ({ method: "GET", path, needs })));
 
-/** The path parameter that names the resource of a right. */
+/** For each resource type, the path parameter that holds the resource's name. */
 const NAMED_BY: Readonly<Record<number, string>> = {
   [ResourceType.TOPIC]: "topic",
   [ResourceType.GROUP]: "group",

@@ -14,7 +14,7 @@ function escaped(text: string): string {
   return text.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }
 
-/** `next` is the page to open after the login; `problem` says why the last attempt failed. */
+/** Builds the login page. `next` is the page to open after the login; `problem` says why the last attempt failed. */
 export function loginPage(next: string, problem: string | null): Response {
   const form = `<form method="post" action="login">
 <h1>Log in to Sluice</h1>

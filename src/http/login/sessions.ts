@@ -12,7 +12,7 @@ const SESSION_MS = 12 * 3_600_000;
 /** The limit on sessions; a new session evicts the oldest. */
 const MAX_SESSIONS = 10_000;
 
-/** A user whose password was correct. */
+/** A user who has logged in with the correct password. */
 export interface LoggedIn {
   readonly principal: Principal;
   /** The digest of the password, from {@link DigestOf} before the password was checked. */

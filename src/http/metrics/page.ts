@@ -11,14 +11,14 @@ import { Traffic } from "../../metrics/traffic.ts";
 import type { SeesGroup } from "./shared_pages.ts";
 import { labelsText, type MetricsFormat, MetricsText } from "../../metrics/text.ts";
 
-/** The approximate length of a piece, in characters. */
+/** The approximate size of each chunk of the metrics page, in characters. */
 const CHUNK_LENGTH = 64 * 1024;
 
 interface OfGroup extends GroupPartitionSample {
   readonly groupId: string;
 }
 
-/** A page in UTF-8, in pieces of about the same size. */
+/** A metrics page as UTF-8 chunks of about equal size. */
 export type PagePieces = readonly Uint8Array<ArrayBuffer>[];
 
 class Page {
@@ -77,12 +77,14 @@ class Page {
     return this.#pieces;
   }
 
-  /** The metrics of a single sample without labels; none when the sample is missing. */
+  /** Writes the metrics of a single sample, without labels. Writes nothing if `sample` is null. */
   *#one<Sample>(metrics: catalog.Metrics<Sample>, sample: Sample | null): PlainSteps<void> {
     if (sample !== null) yield* this.#each(metrics, [], [[[], sample]]);
   }
 
-  /** Metrics of several samples, each with its labels. */
+  /**
+   * Writes the metrics of several samples. `names` are the label names, and each sample comes with its label values.
+   */
   *#each<Sample>(
     metrics: catalog.Metrics<Sample>,
     names: readonly string[],

@@ -35,7 +35,7 @@ function seenBy(sender: Sender): SeesGroup {
   return (groupId) => sender.has(GroupRight.DESCRIBE, groupId);
 }
 
-/** Each piece is sent when the client has read the previous one. */
+/** Creates a stream that sends each chunk only when the client has read the previous one. */
 function streamOf(pieces: readonly Uint8Array<ArrayBuffer>[]): ReadableStream<Uint8Array<ArrayBuffer>> {
   const left = pieces.values();
   return new ReadableStream({

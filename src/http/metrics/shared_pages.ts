@@ -12,9 +12,9 @@ type WritePage = (format: MetricsFormat, seesGroup?: SeesGroup) => PagePieces | 
 
 export class SharedPages {
   readonly #write: WritePage;
-  /** The pages that have not been started yet. */
+  /** The page builds that are queued but not started, by format. New requests share them. */
   readonly #next = new Map<MetricsFormat, Promise<PagePieces>>();
-  /** Settles when the page that precedes the waiting pages is complete. */
+  /** Settles when the most recently queued page build is complete. The next build waits for it. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(write: WritePage) {
@@ -33,7 +33,7 @@ export class SharedPages {
     return page;
   }
 
-  /** A page for a user who may not see all groups. */
+  /** Builds a separate, unshared page for a user who may not see all groups. */
   own(format: MetricsFormat, seesGroup: SeesGroup): Promise<PagePieces> {
     return this.#inTurn(() => this.#write(format, seesGroup));
   }

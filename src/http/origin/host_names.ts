@@ -15,8 +15,8 @@ export function isHost(host: string): boolean {
 }
 
 /**
- * Whether a Host header names this node. IP addresses and localhost are always accepted, because nobody can redirect
- * them. `names` lists the other accepted names.
+ * Returns whether a Host header names this node. IP addresses and localhost are always accepted, because DNS rebinding
+ * cannot affect them. `names` lists the other accepted names.
  */
 export function isOurHost(host: string, names: readonly string[]): boolean {
   const name = HOST.exec(host)?.[1]?.toLowerCase();
@@ -28,13 +28,13 @@ export function isOurHost(host: string, names: readonly string[]): boolean {
 }
 
 /**
- * Suffixes that do not exist in public DNS: reserved suffixes (RFC 6761, 6762 with its appendix G, 8375), Kubernetes
- * suffixes, and the service names in our manifests and in Kafka's. The host names of a StatefulSet's pods end with such
- * a service name.
+ * Matches domain suffixes that do not exist in public DNS. These are the reserved ones (RFC 6761, RFC 6762 with its
+ * appendix G, RFC 8375), Kubernetes suffixes, and the service names in Sluice's and Kafka's manifests. The pods of a
+ * StatefulSet have host names that end with such a service name.
  */
 const PRIVATE_ENDING =
   /(^|\.)(local|localhost|test|home\.arpa|internal|intranet|private|corp|home|lan|svc|sluice|kafka)$/;
-/** Public top-level domains have only letters, or are punycode. */
+/** Matches a suffix that could be a public top-level domain: only letters, or punycode. */
 const PUBLIC_ENDING = /\.([a-z]+|xn--[a-z0-9-]+)$/;
 
 /**
@@ -46,7 +46,7 @@ export function isPrivateHost(host: string): boolean {
   return name !== "" && (PRIVATE_ENDING.test(name) || !PUBLIC_ENDING.test(name));
 }
 
-/** A name with a trailing dot is the fully qualified form of the same name. */
+/** Removes the trailing dot of a fully qualified host name, because both forms name the same host. */
 function withoutDot(name: string): string {
   return name.endsWith(".") ? name.slice(0, -1) : name;
 }

@@ -1,7 +1,9 @@
 /**
  * Checks the Host and Origin headers of every request, even without a login, because any web page in a user's browser
- * can send requests to this port. The Host must be ours, because a page may point its own domain at 127.0.0.1 (DNS
- * rebinding). The Origin must be ours too, because a page may send requests from its own origin (CSRF).
+ * can send requests to this port.
+ *
+ * The Host check prevents DNS rebinding, where a site points its own domain at 127.0.0.1. The Origin check prevents
+ * cross-site request forgery (CSRF).
  */
 
 import type { HttpHandler } from "../../platform/http.ts";
@@ -15,7 +17,10 @@ export interface OriginOptions {
   readonly names: () => readonly string[];
   /** Other origins whose pages have full access, such as `https://console.example`. */
   readonly origins: readonly string[];
-  /** The flag that adds a host name, for a server without the configs of a node. */
+  /**
+   * The command-line flag that allows a host name, mentioned in the error message. Set by servers that have no
+   * `http.allowed.hosts` config.
+   */
   readonly hostFlag?: string;
 }
 
@@ -48,7 +53,10 @@ export class OriginCheck {
     };
   }
 
-  /** The request with its normalized URL. Throws a {@link Problem} if the request fails the checks. */
+  /**
+   * Validates a request's method, Host, path and Origin, and returns the request with a normalized URL. Throws a
+   * {@link Problem} if a check fails.
+   */
   #checked(request: Request): Request {
     const { method, headers, url: sent } = request;
     if (!METHODS.includes(method)) {
@@ -57,7 +65,8 @@ export class OriginCheck {
         headers: { allow },
       });
     }
-    // A request without a Host does not come from a browser: load balancers send such health checks.
+    // Accepts a request without a Host header. It cannot come from a browser, and load balancers send such health
+    // checks.
     const host = headers.get("host") || null;
     if (host !== null && host !== this.#lastHost && !isHost(host)) {
       throw new Problem(400, `invalid Host header "${host}"; expected HOST or HOST:PORT`);
@@ -91,8 +100,8 @@ export class OriginCheck {
     if (origin !== null && (isOurOrigin(origin, headers, host) || this.#options.origins.includes(origin))) {
       return;
     }
-    // A preflight request always gets a response. The browser treats missing CORS headers in that response as a
-    // rejection of the origin.
+    // Lets link navigations and preflight requests pass. The preflight response has no CORS headers, so the browser
+    // itself rejects the origin.
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,
@@ -114,12 +123,18 @@ function isLink(headers: Headers): boolean {
   return headers.get("sec-fetch-mode") === "navigate" && headers.get("sec-fetch-dest") === "document";
 }
 
-/** Probes may use any host name, and learn nothing confidential. */
+/**
+ * Returns whether the URL is a health check. These skip the host and origin checks, because probes may use any host
+ * name and the response is not confidential.
+ */
 function isHealth(url: string): boolean {
   return /^\/health(\/|$)/.test(pathOf(url));
 }
 
-/** Metrics are a special case, because scrapers may use any name that the network gives the node. */
+/**
+ * Returns whether the URL is `/metrics`. That path also accepts any private host name, because scrapers use whatever
+ * name the network gives the node.
+ */
 function isMetrics(url: string): boolean {
   return pathOf(url) === "/metrics";
 }

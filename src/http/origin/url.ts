@@ -4,12 +4,12 @@
  * all use the result.
  */
 
-/** URLs that every parser reads in the same way; nearly all URLs are like this. */
+/** Matches URLs that need no normalization, because every parser reads them in the same way. Nearly all URLs match. */
 const PLAIN = /^https?:\/\/[\w.:[\]-]+(?:\/[\w-][\w.-]*)*\/?(?:\?[\w=&.-]*)?$/;
 
 /**
- * The URL as the URL standard writes it, without a fragment and with valid escapes in its path; null when it cannot
- * be parsed.
+ * Normalizes a URL according to the URL standard, removes its fragment and fixes invalid escapes in its path. Returns
+ * null if it cannot be parsed.
  */
 export function normalizedUrl(sent: string): string | null {
   if (PLAIN.test(sent)) return sent;

@@ -1,6 +1,6 @@
 /**
- * The fields of a JSON body. As in Confluent's registry, a string is accepted for a number or a boolean and vice versa,
- * because clients in many languages send such values.
+ * Reads the fields of a JSON request body. As in Confluent's registry, strings are accepted for numbers and booleans
+ * and vice versa, because many clients send such values.
  */
 
 import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
@@ -18,7 +18,7 @@ export function textIn(fields: Fields, name: string): string | null {
   return String(value);
 }
 
-/** An int32; decimals are truncated. */
+/** Reads a field as an int32, truncating any fraction. Returns null if the field is missing. */
 export function numberIn(fields: Fields, name: string): number | null {
   const value = plainNumber(fields[name] ?? null);
   if (value === null || (typeof value === "string" && value.trim() === "")) return null;
@@ -44,7 +44,7 @@ export function objectIn(fields: Fields, name: string): Fields | null {
   throw unreadable(name, "an object");
 }
 
-/** A list of objects. */
+/** Reads a field as a list of objects. Returns null if the field is missing. */
 export function objectsIn(fields: Fields, name: string): readonly Fields[] | null {
   const value = fields[name] ?? null;
   if (value === null) return null;
@@ -52,7 +52,7 @@ export function objectsIn(fields: Fields, name: string): readonly Fields[] | nul
   return value;
 }
 
-/** Sorted strings, without duplicates. */
+/** Reads a field as a sorted list of strings without duplicates. Returns null if the field is missing. */
 export function textsIn(fields: Fields, name: string): readonly string[] | null {
   const value = fields[name] ?? null;
   if (value === null) return null;
@@ -73,7 +73,7 @@ export function mapIn<T>(
   return Object.fromEntries(entries.filter((one): one is readonly [string, T] => one[1] !== null));
 }
 
-/** The fields that have a value. */
+/** Returns `fields` without the entries that are null. */
 export function given<T extends object>(fields: { readonly [K in keyof T]: T[K] | null }): T {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)) as T;
 }

@@ -1,4 +1,4 @@
-/** Listeners for the schema registry only, on the port where clients expect it. */
+/** Extra listeners that serve only the schema registry, so that it can use the port that clients expect. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -17,7 +17,7 @@ export interface RegistryListener {
   readonly isSecure: boolean;
 }
 
-/** The listeners that the configs name. Throws `UsageError`. */
+/** Parses `schema.registry.listeners`. Throws `UsageError` for an invalid entry. */
 export function registryListeners(config: BrokerConfig, logger: Logger): RegistryListener[] {
   return config.get(NAME).map((text) => {
     const match = /^(https?):\/\/([^/]+)\/?$/i.exec(text);

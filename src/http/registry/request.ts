@@ -1,4 +1,4 @@
-/** A request to the schema registry, read and checked. */
+/** Parses and validates the parts of a request to the schema registry. */
 
 import { isFields } from "../../core/text/exact_json.ts";
 import { refusals, RegistryError } from "../../registry/errors.ts";
@@ -12,14 +12,14 @@ import type { Sender } from "../sender.ts";
 import { entityTagsIn, metadataIn, ruleSetIn } from "./contract.ts";
 import { type Fields, flagIn, numberIn, objectsIn, textIn } from "./fields.ts";
 
-/** The greatest version, and the greatest id. */
+/** The maximum value of a schema version or a schema id. */
 const MAX_VERSION = 2 ** 31 - 1;
 
 export interface RegistryRequest {
   readonly clusterId: string;
   readonly registry: Registry;
   readonly sender: Sender;
-  /** The parts of the path that have a name, decoded. */
+  /** The decoded path parameters, by name. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
   /** The parsed JSON body; null for an empty body. */
@@ -42,7 +42,7 @@ export function whole({ query }: RegistryRequest, name: string, otherwise: numbe
   return Number(text);
 }
 
-/** The subject of the path, in canonical form. */
+/** Returns the subject in the request's path, in canonical form. */
 export function subjectIn({ params }: RegistryRequest): string {
   return subjectText(parseSubject(params["subject"]!));
 }
@@ -54,7 +54,7 @@ export function newSubjectIn(request: RegistryRequest): string {
   return subjectIn(request);
 }
 
-/** The version of the path. */
+/** Parses the version in the request's path. Throws `RegistryError` if it is invalid. */
 export function versionIn({ params }: RegistryRequest): number | "latest" {
   const text = params["version"]!.trim();
   if (text.toLowerCase() === "latest" || text === "-1") return "latest";
@@ -77,7 +77,7 @@ export function fieldsIn({ body }: Pick<RegistryRequest, "body">): Fields {
   throw new RegistryError(body === null ? 422 : 400, "the body must be a JSON object");
 }
 
-/** The schema sent for a subject. Its sender must be allowed to read the schemas that it refers to. */
+/** Parses the schema in a request's body. Throws if the sender may not read the subjects that the schema references. */
 export function schemaIn(request: RegistryRequest, subject: string): SentSchema {
   const body = fieldsIn(request);
   const id = numberIn(body, "id") ?? -1;

@@ -4,7 +4,7 @@ import { parseSubject, topicOf } from "../../registry/subjects.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
 
-/** Whether the sender may see a subject: for lists, which leave out the others. */
+/** Returns whether the sender may see a subject. Used to filter lists, so it does not throw. */
 export function maySee(sender: Sender, subject: string): boolean {
   return sender.has(TopicRight.DESCRIBE, topicOf(subject));
 }
@@ -25,14 +25,14 @@ export function demandChange(sender: Sender, subject: string | null): void {
   if (isShared(subject)) {
     if (!sender.has(ClusterRight.ALTER)) sender.demand(ClusterRight.ALTER_CONFIGS);
   } else if (!sender.has(TopicRight.WRITE, topicOf(subject!))) {
-    // Needs no permission to create topics. A schema may be registered before its topic exists, but that does not
-    // create the topic.
+    // Requires only WRITE on the topic, not CREATE. A schema may be registered before its topic exists, but that does
+    // not create the topic.
     sender.demand(TopicRight.WRITE, topicOf(subject!));
   }
   sender.noteChange();
 }
 
-/** Whether the settings are shared by many subjects. */
+/** Returns whether `subject` stands for a whole context or the whole registry, rather than for a single subject. */
 function isShared(subject: string | null): boolean {
   return subject === null || parseSubject(subject).name === "";
 }

@@ -24,7 +24,7 @@ export function contentOf(one: StoredSchema, { query }: Pick<RegistryRequest, "q
   };
 }
 
-/** Fields of a schema that only newer clients know. */
+/** Returns the fields `guid`, `ts` and `deleted` of a schema, but only for clients that accept unknown fields. */
 export function newerFieldsOf(
   one: StoredSchema,
   { isTolerant }: Pick<RegistryRequest, "isTolerant">,
@@ -45,7 +45,7 @@ export async function textOf(one: StoredSchema, { query, registry }: RegistryReq
   return await refusing(schemas.stored(one, state).textIn(form), one) ?? one.schema;
 }
 
-/** The forms of a schema's text, by the names that requests have for them. */
+/** Maps the values of the `format` query parameter to the output forms of a schema. */
 const FORMS: ReadonlyMap<string, "serialized" | "resolved" | "withoutExtensions"> = new Map([
   ["serialized", "serialized"],
   ["resolved", "resolved"],
@@ -76,12 +76,12 @@ export async function versionInFormat(one: StoredSchema, request: RegistryReques
   };
 }
 
-/** A version of a subject. */
+/** Builds the JSON of a schema version, including its subject. */
 export function versionJson(one: StoredSchema, request: RegistryRequest): object {
   return { subject: one.subject, ...registeredJson(one, request) };
 }
 
-/** A version of a subject, for a client that has named the subject. */
+/** Builds the JSON of a schema version without its subject, which the client already knows. */
 export function registeredJson(one: StoredSchema, request: RegistryRequest): object {
   return { version: one.version, id: one.id, ...newerFieldsOf(one, request), ...contentOf(one, request) };
 }

@@ -1,4 +1,4 @@
-/** Answers requests to the schema registry like Confluent's, with the same content types and error codes. */
+/** Serves schema registry requests with the same content types and error codes as Confluent's registry. */
 
 import { messageOf } from "../../core/errors.ts";
 import { runSteps } from "../../core/work/runner.ts";
@@ -100,7 +100,7 @@ export class RegistryServer {
   }
 }
 
-/** Requests for the schemas of an alias go to the subject that the alias stands for. */
+/** Replaces an alias in the path parameters with the subject that it stands for. Applies only to `/subjects/` paths. */
 async function withoutAlias(
   path: string,
   params: Match["params"],
@@ -111,7 +111,10 @@ async function withoutAlias(
   return { ...params, subject: state.behind(subjectText(parseSubject(params["subject"]))) };
 }
 
-/** The content type that a client accepts; null when it accepts none of ours. */
+/**
+ * Chooses the response's content type from the Accept header. Returns null if the client accepts none of the supported
+ * types.
+ */
 function typeFor(accept: string | null): string | null {
   const wanted = (accept ?? "*/*").split(",").map((one) => one.replace(/;.*$/s, "").trim().toLowerCase());
   if (wanted.some((one) => /^(?:\*.*|application\/\*)?$/.test(one))) return TYPES[0];

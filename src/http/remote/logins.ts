@@ -1,6 +1,6 @@
 /**
- * The logins of `sluice dashboard` at one cluster. The cluster checks each password, and each user gets their own
- * connections. So the cluster's ACLs decide all permissions.
+ * Manages the users who are logged in to one cluster through `sluice dashboard`. The cluster checks each password, and
+ * each user gets their own connections. So the cluster's ACLs decide all permissions.
  */
 
 import { createHmac } from "node:crypto";
@@ -21,7 +21,7 @@ interface LoggedIn {
   checkedMs: number;
 }
 
-/** Creates a user's access to the cluster, without connecting yet. */
+/** Creates the client settings with which a user connects to the cluster. It does not connect yet. */
 export type AccessFor = (name: string, password: string) => Promise<RemoteAccess>;
 
 export class Logins {
@@ -29,7 +29,7 @@ export class Logins {
   readonly #siteOptions: SiteOptions;
   readonly #clock: Platform["clock"];
   readonly #secret: Uint8Array;
-  /** The least recently used first. */
+  /** The logged-in users by name, least recently used first. */
   readonly #users = new Map<string, LoggedIn>();
 
   constructor(
@@ -51,7 +51,8 @@ export class Logins {
 
   /** Whether the cluster accepts the password. Throws when the cluster is unreachable. */
   async check(name: string, password: string): Promise<boolean> {
-    // The JAAS line that carries the name and password cannot hold control characters.
+    // Rejects control characters, because the name and password are passed in a JAAS config line, which cannot hold
+    // them.
     if (/\p{Cc}/u.test(name + password)) return false;
     const digest = this.digestOf(name, password)!;
     if (this.digestOf(name) === digest) return await this.siteOf(name) !== null;
@@ -71,7 +72,10 @@ export class Logins {
     return true;
   }
 
-  /** Null when the user is not logged in, or the cluster no longer accepts the password. */
+  /**
+   * Returns a user's dashboard `Site`. Returns null if the user is not logged in, or the cluster no longer accepts the
+   * password.
+   */
   async siteOf(name: string): Promise<Site | null> {
     const user = this.#users.get(name);
     if (user === undefined) return null;
@@ -96,7 +100,7 @@ export class Logins {
   }
 }
 
-/** Logs in on a new connection. */
+/** Returns whether the cluster accepts these credentials, by logging in on a new connection. */
 async function isAccepted({ options }: RemoteAccess): Promise<boolean> {
   const cluster = new Cluster(options);
   try {

@@ -17,7 +17,10 @@ import { anybody, type Sender } from "../sender.ts";
 import { type AccessFor, Logins } from "./logins.ts";
 import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
 
-/** A cluster with either one access that all users share, or a separate access for each user who logs in. */
+/**
+ * A cluster that `sluice dashboard` serves. Either all users share one set of credentials, or each user logs in with
+ * their own.
+ */
 export interface RemoteCluster {
   readonly name: string;
   readonly access: RemoteAccess | AccessFor;
@@ -41,7 +44,10 @@ export interface RemoteOptions {
   onChange(change: Change): void;
 }
 
-/** Finds the site for a request, or responds with a login page or an error. */
+/**
+ * Authenticates requests for one cluster. `enter` returns the user's `Site`, or a response such as the login page or an
+ * error.
+ */
 interface Entrance {
   enter(
     request: Request,
@@ -140,7 +146,7 @@ export class RemoteServer {
   }
 }
 
-/** The site opens with the first request, so unused clusters cost nothing. */
+/** Serves a cluster without a login. Its `Site` is created on the first request, so unused clusters cost nothing. */
 function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entrance {
   let site: Site | undefined;
   return {

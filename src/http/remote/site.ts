@@ -22,13 +22,15 @@ import { notFound } from "../rest/serve.ts";
 
 /** The schema registry of a remote cluster. */
 export interface RemoteRegistry {
-  /** Whether the cluster has a registry that this login can find. */
+  /** Returns whether the cluster has a schema registry that this user can reach. */
   exists(): Promise<boolean>;
-  /** Sends a request of Confluent's API. Throws an error with a numeric `code` for a refusal. */
+  /**
+   * Sends a request of Confluent's Schema Registry API. For an error response, throws an error with a numeric `code`.
+   */
   ask(method: string, path: string, body?: unknown): Promise<unknown>;
 }
 
-/** The access to a cluster with one login. */
+/** The client settings and schema services for using a cluster as one user. */
 export interface RemoteAccess {
   readonly options: ClusterOptions;
   readonly registry: RemoteRegistry;
@@ -68,9 +70,10 @@ export class Site {
     );
     this.#registry = registry;
     const app = this.#app;
-    // The search skips hidden topics, so it would report no hanging transaction to a user without permissions.
+    // Rejects the search for hanging transactions if the user cannot see all topics. The search skips hidden topics, so
+    // it would wrongly report none.
     app.use("/cluster/hanging-transactions/*", async (_, next) => {
-      // The route reports an unreachable cluster.
+      // Ignores a failure of this check, because the route itself reports an unreachable cluster.
       if (await isHidden(cluster, "__consumer_offsets").catch(() => false)) {
         throw new Problem(403, "the search for hanging transactions needs READ on all topics");
       }

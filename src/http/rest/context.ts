@@ -1,4 +1,7 @@
-/** The resources of the REST routes: clients of the cluster that do not block each other, and the limits. */
+/**
+ * The shared resources of the REST routes: concurrency limits, and separate Kafka clients so that slow requests do not
+ * block others.
+ */
 
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
@@ -15,8 +18,8 @@ import { readableRecords, RecordView, type ViewChoice } from "./records/record_v
 import { TransactionalIds } from "./records/write/transactional_ids.ts";
 
 /**
- * The limits on concurrent requests of three kinds: requests that follow a topic, that wait for records or a rebalance,
- * and that call the controller.
+ * The concurrency limits for three kinds of requests: streams that follow a topic, requests that wait for records or a
+ * rebalance, and requests to the controller.
  */
 const MAX_STREAMS = 64;
 const MAX_WAITING = 64;
@@ -40,7 +43,7 @@ export class RestContext {
   readonly bodies: BodyReader;
   readonly #readable: ReadableRecords;
   readonly seats = new Seats();
-  /** Idle clients for requests that need an exclusive one. */
+  /** The pool of idle Kafka clients for requests that need a client to themselves. */
   readonly #idle: Cluster[] = [];
   readonly #opened = new Set<Cluster>();
   readonly #stopTasks = new Set<() => void>();
@@ -78,12 +81,12 @@ export class RestContext {
     return this.#grouping ??= this.#open();
   }
 
-  /** The view that converts records for a sender. */
+  /** Creates the converter that formats records for one user's request. */
   viewFor(sender: Sender, { format, keyAs, valueAs }: ViewChoice): RecordView {
     return new RecordView({ readable: this.#readable, sender, format, keyAs, valueAs });
   }
 
-  /** Describes the whole cluster, once for all concurrent requests. */
+  /** Describes the whole cluster. Concurrent calls share one result. */
   async overview(): Promise<ClusterOverview> {
     this.#looking ??= this.alone((cluster) => describeOverview(this.reading, cluster))
       .finally(() => this.#looking = null);
@@ -91,8 +94,9 @@ export class RestContext {
   }
 
   /**
-   * Lends a client for exclusive use. Brokers respond in order, so one slow request would block all later requests of a
-   * shared client. Examples are a waiting Fetch, a JoinGroup, and a request that is forwarded to a lost controller.
+   * Runs `use` with a pooled Kafka client that no other request uses meanwhile. Brokers respond in order, so on a
+   * shared client one slow request would block all later ones. Examples are a waiting Fetch, a JoinGroup, and a request
+   * forwarded to an unreachable controller.
    */
   async alone<T>(use: (cluster: Cluster) => Promise<T>, limiter = this.controlling): Promise<T> {
     const release = limiter.enter();
@@ -131,7 +135,7 @@ export class RestContext {
     for (const cluster of this.#opened) cluster.close();
   }
 
-  /** Throws a {@link Problem} for requests that come when the node stops. */
+  /** Throws a {@link Problem} with status 503 if the node is stopping. */
   checkServing(): void {
     if (this.#isStopping) throw new Problem(503, "the server is stopping; try another node");
   }

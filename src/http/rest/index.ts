@@ -11,7 +11,10 @@ import { pathOf } from "../origin/url.ts";
 import { matchRoute, routes } from "./routes.ts";
 import { otherMethod, RouteServer } from "./serve.ts";
 
-/** Registers the routes of the REST interface. Returns the fast path of the most frequent request. */
+/**
+ * Registers the routes of the REST interface. Returns a fast-path handler for produce requests, which are the most
+ * frequent.
+ */
 export function registerRest(app: App, context: ConsoleContext): NonNullable<App["quick"]> {
   const rest = new RestContext(context);
   app.use(async ({ req, env }, next) => {

@@ -1,4 +1,4 @@
-/** Finds the route of a request. The router and the check of rights both use it, so they cannot disagree. */
+/** Finds the route of a request. Routing and the permission check both use this code, so they cannot disagree. */
 
 /** An entry with a path such as `/topics/{topic}`. */
 interface Routed {
@@ -7,7 +7,7 @@ interface Routed {
 }
 
 export interface Match<Entry> {
-  /** Null when the path supports only other methods. */
+  /** The matching route; null if the path exists but does not support this method. */
   readonly entry: Entry | null;
   /** The decoded parameters of the entry's path. */
   readonly params: Readonly<Record<string, string>>;

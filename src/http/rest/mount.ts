@@ -1,4 +1,4 @@
-/** Makes a REST route of an operation. */
+/** Creates the REST route for an admin operation. */
 
 import { type AnyOperation, pathFields } from "../../admin/operation.ts";
 import { type Shape, struct } from "../../admin/schema.ts";

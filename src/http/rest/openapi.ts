@@ -12,9 +12,9 @@ import {
   type Shape,
 } from "../../admin/schema.ts";
 
-/** Problems that any request may return. */
+/** The error statuses that any request may return. */
 const everywhere: readonly ProblemStatus[] = [400, 403, 421, 429, 500, 503, 504];
-/** Problems of requests with a body. */
+/** The additional error statuses of requests with a body. */
 const withBody: readonly ProblemStatus[] = [413, 415, 422];
 
 const tags = [
@@ -35,7 +35,7 @@ export interface DocumentInfo {
 
 type Tree = { [name: string]: unknown };
 
-/** The document. Equal routes give equal documents, byte for byte. */
+/** Builds the OpenAPI document. The output is deterministic: the same routes give the same bytes. */
 export function openApiOf(routes: readonly Route[], info: DocumentInfo): Tree {
   const components = new Map<string, JsonSchema>();
   const paths: Record<string, Tree> = {};
@@ -59,7 +59,7 @@ export function openApiOf(routes: readonly Route[], info: DocumentInfo): Tree {
   };
 }
 
-/** Extracts named schemas from a tree that already refers to them. */
+/** Walks a JSON tree and adds each named schema that it refers to into `components`. Returns a copy of the tree. */
 function collect(value: unknown, components: Map<string, JsonSchema>): unknown {
   if (Array.isArray(value)) return value.map((one) => collect(one, components));
   if (typeof value !== "object" || value === null) return value;

@@ -32,13 +32,16 @@ export function leastBytesOf(protocols: readonly MemberProtocol[]): number {
   return least === Infinity ? 0 : least;
 }
 
-/** A request whose response comes later. */
+/** A pending request, whose response is sent later. */
 export interface Waiting {
   readonly token: Token;
   readonly apiVersion: number;
 }
 
-/** The purpose of a deadline. The member id is empty unless the timer is a member's. */
+/**
+ * Identifies what a deadline is for: its kind, group and member. `memberId` is empty for timers that belong to no
+ * member.
+ */
 export type GroupTimer =
   | {
     readonly kind: "session" | "pendingMember" | "join" | "sync";
@@ -61,7 +64,7 @@ export interface Member {
   readonly clientHost: string;
   sessionTimeoutMs: number;
   rebalanceTimeoutMs: number;
-  /** In the member's order of preference, each name once. */
+  /** The protocols that the member supports, in its order of preference and without duplicate names. */
   protocols: readonly MemberProtocol[];
   assignment: Uint8Array;
   /** Whether the member still waits for its first JoinGroup response. Its session can expire during this wait. */
@@ -71,7 +74,7 @@ export interface Member {
   readonly session: Deadline<GroupTimer>;
 }
 
-/** A member with no pending request. */
+/** Creates a member that has no pending request. */
 export function newMember(
   group: ClassicGroup,
   known: Omit<Member, "isNew" | "awaitingJoin" | "awaitingSync" | "session">,
@@ -82,9 +85,9 @@ export function newMember(
 
 /** The remaining delay of a first rebalance, in which more members may join. */
 export interface InitialRebalance {
-  /** The part of the delay that is running now. */
+  /** The length of the current waiting period, in milliseconds. */
   delayMs: number;
-  /** The time that may still be added when a new member joins during this phase. */
+  /** The time by which the initial delay may still be extended when new members join. */
   remainingMs: number;
   newMemberAdded: boolean;
 }
@@ -103,27 +106,27 @@ export class ClassicGroup implements Group {
   readonly members = new Map<string, Member>();
   /** Member id by group.instance.id. */
   readonly staticMembers = new Map<string, string>();
-  /** Ids that were given out (KIP-394) and have not been used to join yet. */
+  /** Member ids that were issued with MEMBER_ID_REQUIRED (KIP-394) but have not yet been used to join. */
   readonly pendingJoin = new Map<string, Deadline<GroupTimer>>();
   /** Members of this generation that have not sent SyncGroup. */
   readonly pendingSync = new Set<string>();
-  /** Members whose JoinGroup waits for the others. */
+  /** The number of members whose JoinGroup request is waiting for the other members. */
   awaitingJoinCount = 0;
   /** How many members support each protocol. */
   readonly protocolSupport = new Map<string, number>();
-  /** The minimum size in bytes of all members' metadata, whichever protocol is selected. */
+  /** A lower bound for the total size of all members' metadata in bytes, whichever protocol is selected. */
   leastMetadataBytes = 0;
-  /** The topics of all members; null when the broker cannot know. */
+  /** The topics that the members subscribe to; null if the broker cannot read the subscriptions. */
   subscribedTopics: ReadonlySet<string> | null = null;
   /** Set while the group prepares its first generation after being empty. */
   initialRebalance: InitialRebalance | null = null;
   readonly joinDeadline: Deadline<GroupTimer>;
   readonly syncDeadline: Deadline<GroupTimer>;
-  /** The append that carries the leader's assignments; 0 when none is in flight. */
+  /** The id of the in-flight log append with the leader's assignments; 0 if there is none. */
   assignmentAppendId = 0;
   /** Whether the log may hold a GroupMetadata record of this group. */
   persisted = false;
-  /** Appends with records of this group that are not settled. */
+  /** The number of this group's log appends that have neither been committed nor failed yet. */
   appendsInFlight = 0;
 
   constructor(groupId: string, stateTimestampMs: number) {
@@ -189,7 +192,10 @@ export class ClassicGroup implements Group {
     this.leaderId = next.done ? null : next.value;
   }
 
-  /** Puts `replacement` in the place of the static member `member` (KIP-345); the leader stays the leader. */
+  /**
+   * Replaces the static member `member` with `replacement` (KIP-345). If `member` was the leader, `replacement` becomes
+   * the leader.
+   */
   replaceMember(member: Member, replacement: Member): void {
     const instanceId = member.groupInstanceId;
     assert(
@@ -226,8 +232,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * The protocol of the next generation: among the protocols that all members support, the one that most members
-   * prefer. In a tie, the protocol that got its first vote earlier wins.
+   * Selects the protocol of the next generation. Each member votes for its first choice among the protocols that all
+   * members support. In a tie, the protocol that was voted for first wins.
    */
   selectProtocol(): string {
     const votes = new Map<string, number>();
@@ -246,12 +252,12 @@ export class ClassicGroup implements Group {
     return selected;
   }
 
-  /** A member's metadata for the leader, in the protocol of this generation. */
+  /** Returns the metadata that `member` sent for the currently selected protocol. */
   metadataOf(member: Member): Uint8Array {
     return member.protocols.find(({ name }) => name === this.protocolName)?.metadata ?? NO_BYTES;
   }
 
-  /** Reads the subscriptions again; called when the members of a generation are known. */
+  /** Recomputes `subscribedTopics` from the members' metadata. Called once the members of a generation are known. */
   updateSubscribedTopics(): void {
     this.subscribedTopics = null;
     if (!this.usesConsumerProtocol) return;
@@ -284,12 +290,13 @@ export class ClassicGroup implements Group {
 
   checkOffsetDelete(): number {
     if (this.state === "Dead") return ErrorCode.GROUP_ID_NOT_FOUND;
-    // The broker only knows the topics of consumers; members of other groups may use any topic.
+    // Offsets of a non-empty group can be deleted only if it uses the consumer protocol type. For other types, the
+    // broker cannot tell which topics are in use.
     return this.state !== "Empty" && !this.usesConsumerProtocol ? ErrorCode.NON_EMPTY_GROUP : ErrorCode.NONE;
   }
 
   retentionStart(): RetentionStart | null {
-    // Skips a group with appends in flight. The next sweep checks it again.
+    // A group with appends in flight does not expire now. The next retention sweep checks it again.
     if (this.state === "Dead" || this.appendsInFlight > 0) return null;
     if (this.protocolType === null) return sinceCommit;
     if (this.state === "Empty") {

@@ -1,4 +1,7 @@
-/** Heartbeat: a member is alive, and learns whether it should rejoin. KIP-345. */
+/**
+ * Handles Heartbeat: keeps a member's session alive, and tells the member whether it must rejoin. Supports static
+ * members (KIP-345).
+ */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { HeartbeatRequest } from "../../../protocol/messages/12_heartbeat.ts";

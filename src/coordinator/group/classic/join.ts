@@ -42,7 +42,7 @@ export interface Join {
   readonly waiting: Waiting;
   readonly context: GroupRequestContext;
   readonly request: JoinGroupRequest;
-  /** No duplicate names; the bytes still belong to the request. */
+  /** The request's protocols without duplicate names. Their metadata bytes are not copied from the request. */
   readonly protocols: readonly MemberProtocol[];
   /** Before version 1 the rebalance timeout equals the session timeout. */
   readonly rebalanceTimeoutMs: number;
@@ -64,7 +64,8 @@ export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGrou
     if (consumerGroup.members.size > 0) {
       return joinConsumerGroup(shard, consumerGroup, event, join.protocols);
     }
-    // Deletes the consumer group. When the client retries, the group id and its offsets belong to a classic group.
+    // Deletes the empty consumer group and makes the client retry. The retry creates a classic group with the same id
+    // and offsets.
     shard.write(request.groupId, consumerGroup.tombstones(), () => {});
     return refuse(shard, join, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
@@ -73,7 +74,7 @@ export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGrou
   }
   let group = shard.groupOf(request.groupId, "classic");
   if (group === undefined) {
-    // A client with a member id was in the group once, but this coordinator does not know it.
+    // The group does not exist here, so any member id in the request is stale.
     if (request.memberId !== "") return refuse(shard, join, ErrorCode.UNKNOWN_MEMBER_ID);
     group = shard.createGroup(request.groupId);
   }
@@ -120,7 +121,8 @@ function refuse(
 
 /** Whether the group has room for this member, by `group.max.size` and by the size limit of its record. */
 function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protocols }: Join): boolean {
-  // A static member that restarts does not make the group larger, though it has lost its id.
+  // Also looks the member up by its instance id. A restarted static member has no member id, but does not make the
+  // group larger.
   const existing = group.members.get(request.memberId) ??
     group.members.get(group.staticMembers.get(request.groupInstanceId ?? "") ?? "");
   return isWithinMaxSize(shard, group, existing) &&
@@ -128,9 +130,10 @@ function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protoc
 }
 
 /**
- * The next generation's record holds the members that have joined, and the static members, whose places are reserved.
- * The other members may have crashed, so a new member may use their space. If they return and need the space, the new
- * member is removed.
+ * Returns whether a joining member's metadata fits into the group's log record, and may evict new members to make room.
+ *
+ * Only members that have rejoined and static members count, because the others may have crashed. So a new member may
+ * take their space, but is evicted if an existing member returns and needs it.
  */
 function makeRoomInRecord(
   shard: GroupShardState,
@@ -156,8 +159,8 @@ function makeRoomInRecord(
 }
 
 /**
- * During a rebalance only the members that have rejoined count: if the group has become too large, the last members to
- * rejoin must leave.
+ * Checks `group.max.size` for a joining member. During a rebalance only members that have rejoined count, so in an
+ * oversized group the last ones to rejoin are rejected.
  */
 function isWithinMaxSize(shard: GroupShardState, group: ClassicGroup, existing: Member | undefined): boolean {
   const { maxSize } = shard.config;
@@ -219,8 +222,8 @@ function joinExisting(shard: GroupShardState, group: ClassicGroup, join: Join): 
 function rejoin(shard: GroupShardState, group: ClassicGroup, join: Join, member: Member): void {
   const changed = !sameProtocols(member.protocols, join.protocols);
   if (group.state !== "PreparingRebalance") {
-    // The leader rejoins to cause a rebalance, perhaps because topics have changed. A member without changes, or a
-    // leader that missed its response, gets the current state of the group.
+    // A rejoin by the leader of a stable group starts a rebalance, because topics may have changed. Any other rejoin
+    // with unchanged protocols just gets the current generation, for example after a lost response.
     const leads = group.state === "Stable" && group.isLeader(member.memberId);
     if (!changed && !leads) return shard.reply(join.waiting.token, joinedResponse(group, member));
   }

@@ -41,14 +41,14 @@ export function stepLeaveGroup(shard: GroupShardState, event: RequestOf<"leaveGr
   leave(shard, group, { token, context, members });
 }
 
-/** A request, and the members that leave with it. */
+/** A LeaveGroup request with the list of members that leave. */
 interface LeaveRequest {
   readonly token: Token;
   readonly context: GroupRequestContext;
   readonly members: readonly Leaving[];
 }
 
-/** A group of the consumer protocol (KIP-848), whose members may speak either protocol. */
+/** Handles LeaveGroup for a consumer group (KIP-848), whose members may use the classic or the consumer protocol. */
 function leaveConsumerGroup(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -77,7 +77,8 @@ function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveReques
   else rebalanceOrCompleteJoin(shard, group, `left: ${request.members.map(describeLeaving).join(", ")}`);
   shard.dropIfTrivial(group);
   const response = leaveResponse(request.context, results);
-  // The empty group is stored before the response, so that a restart does not bring back members that have left.
+  // If the group became empty, the response waits until that is stored. Otherwise a restart could bring back members
+  // that have left.
   if (shard.inFlight.last === lastAppend) return shard.reply(request.token, response);
   shard.afterInFlight(shard.replyWhenSettled(request.token, response, leaveError));
 }
@@ -108,7 +109,7 @@ function leftAs({ memberId, groupInstanceId }: Leaving, errorCode: number): Left
   return { memberId, groupInstanceId, errorCode };
 }
 
-/** A response that refuses the whole request. */
+/** Builds a LeaveGroup response with a top-level error. */
 export function leaveError(errorCode: number): LeaveGroupResponse {
   return { errorCode, members: [] };
 }

@@ -14,7 +14,10 @@ import { type ClassicGroup, type Member, NO_BYTES, type Waiting } from "./classi
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 
-/** A member may request a rebalance timeout of zero, so repeated waits need a minimum pause. */
+/**
+ * The minimum interval for repeating the join deadline. Without it, a rebalance timeout of zero would cause a busy
+ * loop.
+ */
 const SHORTEST_WAIT_MS = 100;
 export const NO_ASSIGNMENTS: ReadonlyMap<string, Uint8Array> = new Map();
 
@@ -46,7 +49,7 @@ export function joinedResponse(group: ClassicGroup, member: Member): JoinGroupRe
   };
 }
 
-/** The leader's information about all members. */
+/** Returns the member list, with each member's metadata, for the leader's JoinGroup response. */
 export function joinedMembers(group: ClassicGroup): JoinGroupResponse["members"] {
   return Array.from(group.members.values(), (member) => ({
     memberId: member.memberId,
@@ -151,13 +154,19 @@ export function prepareRebalance(shard: GroupShardState, group: ClassicGroup, re
   }
 }
 
-/** Ends the join phase if all members have joined. The first rebalance waits for its delay in any case. */
+/**
+ * Ends the join phase if all members have joined. The first rebalance of an empty group always waits for its initial
+ * delay.
+ */
 export function maybeCompleteJoin(shard: GroupShardState, group: ClassicGroup): void {
   if (group.state !== "PreparingRebalance" || group.initialRebalance !== null) return;
   if (group.hasAllMembersJoined) completeJoin(shard, group);
 }
 
-/** The delay of a first rebalance, or the rebalance timeout, has passed. */
+/**
+ * Handles the expiry of the initial rebalance delay or the rebalance timeout. Extends the initial delay if new members
+ * have joined; otherwise ends the join phase.
+ */
 export function onJoinDeadline(shard: GroupShardState, group: ClassicGroup): void {
   assert(group.state === "PreparingRebalance", "only a join phase has a deadline for joining");
   const initial = group.initialRebalance;
@@ -175,7 +184,7 @@ export function onJoinDeadline(shard: GroupShardState, group: ClassicGroup): voi
 function completeJoin(shard: GroupShardState, group: ClassicGroup): void {
   shard.deadlines.disarm(group.joinDeadline);
   for (const member of group.members.values()) {
-    // A static member may be restarting: its place is kept until its session ends (KIP-345).
+    // Removes only dynamic members. A static member may be restarting, so it stays until its session expires (KIP-345).
     const absent = member.awaitingJoin === null && member.groupInstanceId === null;
     if (absent) dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   }
@@ -190,7 +199,10 @@ function completeJoin(shard: GroupShardState, group: ClassicGroup): void {
   else beginSync(shard, group);
 }
 
-/** Keeps the leader if it has joined; otherwise the first member that joined leads. Returns false when none has. */
+/**
+ * Keeps the leader if it has rejoined; otherwise makes the first rejoined member the leader. Returns false if no member
+ * has rejoined.
+ */
 function electJoinedLeader(group: ClassicGroup): boolean {
   const leader = group.members.get(group.leaderId ?? "");
   if (leader !== undefined && leader.awaitingJoin !== null) return true;
@@ -238,7 +250,7 @@ export function onSyncDeadline(shard: GroupShardState, group: ClassicGroup): voi
   prepareRebalance(shard, group, "timeout waiting for SyncGroup from members");
 }
 
-/** Marks a member as synced; when all are, the wait ends. */
+/** Records a member's SyncGroup request, and cancels the sync timeout once all members have sent theirs. */
 export function onMemberSynced(shard: GroupShardState, group: ClassicGroup, member: Member): void {
   group.pendingSync.delete(member.memberId);
   if (group.pendingSync.size === 0) shard.deadlines.disarm(group.syncDeadline);
@@ -261,7 +273,7 @@ export function setAssignments(
   }
 }
 
-/** The session of a member has timed out. */
+/** Removes a member whose session has timed out, and rebalances the group. */
 export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (member === undefined) return;
@@ -272,7 +284,7 @@ export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, m
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);
 }
 
-/** A member id was assigned (KIP-394), but no member joined with it. */
+/** Discards a member id that was issued (KIP-394) but not used to join in time. */
 export function onPendingMemberDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   group.pendingJoin.delete(memberId);
   maybeCompleteJoin(shard, group);

@@ -1,6 +1,6 @@
 /**
- * A static member that rejoins without its member id replaces its former entry (KIP-345). If that changes nothing for
- * the other members, there is no rebalance (KIP-814 lets a leader know that it need not assign again).
+ * Handles a static member that rejoins without a member id: it replaces its former entry (KIP-345). There is no
+ * rebalance if nothing changes for the other members. A rejoining leader is then told to skip the assignment (KIP-814).
  */
 
 import { assert } from "../../../core/assert.ts";
@@ -74,7 +74,7 @@ function hasOtherTopics(group: ClassicGroup, { current, replacement }: Replaceme
   return !isSameList([...new Set(before)].sort(), [...new Set(after)].sort());
 }
 
-/** The new member takes the place of the old one; a client that still uses the old id is fenced. */
+/** Replaces the static member `from` with `to`. A client that still uses the old member id is fenced. */
 function takePlace(shard: GroupShardState, group: ClassicGroup, from: Member, to: Member): void {
   answerJoin(
     shard,
@@ -88,7 +88,10 @@ function takePlace(shard: GroupShardState, group: ClassicGroup, from: Member, to
   shard.armSession(to);
 }
 
-/** Stores the group with the new id, then responds with the current generation. */
+/**
+ * Writes the group to the log with the static member's new id, then responds to its JoinGroup with the current
+ * generation.
+ */
 function persistReplacement(
   shard: GroupShardState,
   group: ClassicGroup,

@@ -7,7 +7,7 @@
 import { ByteReader } from "../../../core/bytes/bytes.ts";
 import { DecodeError } from "../../../core/errors.ts";
 
-/** The topics of a member's metadata, or null when these bytes are not a subscription. */
+/** Returns the topics in a member's metadata, or null if the bytes are not a valid subscription. */
 export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
   try {
     const reader = new ByteReader(metadata);

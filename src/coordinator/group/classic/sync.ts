@@ -11,7 +11,10 @@ import type { GroupShardState } from "../shard_state.ts";
 import type { RequestOf } from "../types.ts";
 import { validateGeneration } from "./validate.ts";
 
-/** From this version on a member must name the protocol that it believes was chosen (KIP-559). */
+/**
+ * From this version on, SyncGroup must include the protocol type and name, so that the coordinator can verify them
+ * (KIP-559).
+ */
 const PROTOCOL_REQUIRED_FROM = 5;
 
 export function stepSyncGroup(shard: GroupShardState, event: RequestOf<"syncGroup">): void {
@@ -25,7 +28,7 @@ export function stepSyncGroup(shard: GroupShardState, event: RequestOf<"syncGrou
     shard.reply(token, { errorCode, protocolType: null, protocolName: null, assignment: NO_BYTES });
     return;
   }
-  // An older SyncGroup that still waits was abandoned by its sender.
+  // Fails any earlier SyncGroup of this member that is still waiting, because the client has abandoned it.
   answerSync(shard, group, member, ErrorCode.REBALANCE_IN_PROGRESS);
   member.awaitingSync = { token, apiVersion: context.apiVersion };
   onMemberSynced(shard, group, member);
@@ -56,7 +59,7 @@ function validateSync(
   return group.state === "PreparingRebalance" ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }
 
-/** Older clients omit the value, which then matches anything. */
+/** Returns whether both values are set and differ. Older clients omit the value, so null matches anything. */
 function differs(requested: string | null, known: string | null): boolean {
   return requested !== null && known !== null && requested !== known;
 }
@@ -69,7 +72,8 @@ function persistAssignments(shard: GroupShardState, group: ClassicGroup, request
   for (const { memberId, assignment } of request.assignments) {
     if (group.members.has(memberId)) assignments.set(memberId, assignment);
   }
-  // Assignments that are too large for the log are refused before a record is built, because the leader may retry.
+  // Checks the size before building the record, so that a leader that keeps retrying with oversized assignments costs
+  // little.
   const assignedBytes = [...assignments.values()].reduce((sum, { length }) => sum + length, 0);
   if (!shard.hasRoomFor(group, group.leastMetadataBytes + assignedBytes)) {
     return onAssignmentsSettled(shard, group, assignments, ErrorCode.MESSAGE_TOO_LARGE);

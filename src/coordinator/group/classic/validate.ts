@@ -1,4 +1,4 @@
-/** The checks that several requests of members share. */
+/** Validation of member ids and generations, shared by the requests of classic group members. */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ClassicGroup } from "./classic_group.ts";
@@ -11,8 +11,8 @@ export interface MemberIdentity {
 }
 
 /**
- * NONE when the member belongs to the group; FENCED_INSTANCE_ID when another member has taken its
- * group.instance.id (KIP-345); else UNKNOWN_MEMBER_ID.
+ * Checks a member's identity. Returns NONE if it belongs to the group, FENCED_INSTANCE_ID if another member has taken
+ * its group.instance.id (KIP-345), and otherwise UNKNOWN_MEMBER_ID.
  */
 export function validateMember(group: ClassicGroup, identity: MemberIdentity): number {
   if (identity.groupInstanceId !== null) {
@@ -23,7 +23,7 @@ export function validateMember(group: ClassicGroup, identity: MemberIdentity): n
   return group.members.has(identity.memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
 }
 
-/** {@link validateMember}, and the generation must be the current one. */
+/** Runs {@link validateMember}, and also checks that `generationId` is the group's current generation. */
 export function validateGeneration(
   group: ClassicGroup,
   identity: MemberIdentity,
@@ -45,7 +45,7 @@ export function validateClassicCommit(group: ClassicGroup, { type, request }: Co
   }
   const errorCode = validateGeneration(group, request, generationId);
   if (errorCode !== ErrorCode.NONE) return errorCode;
-  // The member has joined this generation but cannot know its assignment yet.
+  // Rejects a commit during the sync phase, because the member cannot know its new assignment yet.
   const isTooEarly = !isTransactional && group.state === "CompletingRebalance";
   return isTooEarly ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }

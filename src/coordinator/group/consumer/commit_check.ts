@@ -4,7 +4,10 @@ import type { Uuid } from "../../../core/ids.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 
-/** Members commit with this version of OffsetCommit or later, which supports their errors. */
+/**
+ * The lowest OffsetCommit version allowed for consumer-protocol members. Older versions lack the error codes that they
+ * need.
+ */
 const COMMIT_FROM = 9;
 
 export interface Committing {
@@ -18,9 +21,9 @@ export interface Committing {
 }
 
 /**
- * Validates a commit, and returns its error code or NONE. A member that does not know its newest epoch yet may still
- * commit offsets for the partitions that it had before. `apiVersion` is the version of OffsetCommit; null in a
- * transaction.
+ * Validates an offset commit, and returns its error code or NONE. A member may commit with an older epoch, but only for
+ * partitions that it already owned in that epoch. `apiVersion` is the version of OffsetCommit, or null for a
+ * transactional commit.
  */
 export function checkCommit(group: ConsumerGroup, commit: Committing, apiVersion: number | null): number {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch, topics } = commit;
@@ -43,7 +46,10 @@ export function checkCommit(group: ConsumerGroup, commit: Committing, apiVersion
   return isClassic ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
 }
 
-/** The error of a member that fetches offsets, or NONE; administrators name no member. */
+/**
+ * Validates the member id and epoch of an OffsetFetch request, and returns an error code or NONE. Admin clients send no
+ * member id and always pass.
+ */
 export function checkOffsetFetch(
   group: ConsumerGroup,
   { memberId, memberEpoch }: { readonly memberId: string | null; readonly memberEpoch: number },

@@ -34,7 +34,7 @@ export const MemberState = {
   UNRELEASED: 2,
 } as const;
 
-/** The epoch of a static member that has gone and will come back (KIP-345). */
+/** The member epoch of a static member that has left temporarily (KIP-345). */
 export const AWAY_EPOCH = -2;
 
 export interface ConsumerMember {
@@ -47,7 +47,7 @@ export interface ConsumerMember {
   /** A pattern by which the member subscribes to further topics; empty for none. */
   readonly pattern: string;
   readonly rebalanceTimeoutMs: number;
-  /** Null for the group's choice. */
+  /** The server-side assignor that the member prefers; null for no preference. */
   readonly assignor: string | null;
   readonly epoch: number;
   readonly previousEpoch: number;
@@ -60,16 +60,16 @@ export interface ConsumerMember {
   readonly classic: ClassicMetadata | null;
 }
 
-/** The last JoinGroup request of a member. */
+/** The session timeout and protocols from a classic member's last JoinGroup request. */
 export interface ClassicMetadata {
   readonly sessionTimeoutMs: number;
-  /** The member uses the first protocol in the list. */
+  /** The protocols that the member supports. The coordinator always selects the first one. */
   readonly protocols: readonly MemberProtocol[];
 }
 
 export interface MatchedPattern {
   readonly topics: readonly string[];
-  /** When the topics were looked up, on the wall clock. */
+  /** The wall-clock time at which the pattern was last matched against the topic names. */
   timestampMs: number;
   /**
    * The {@link ConsumerHeartbeat.topicsVersion} at the time of the lookup; null when another coordinator did the
@@ -113,11 +113,11 @@ export class ConsumerGroup implements Group {
   readonly type = "consumer";
   readonly protocolType = "consumer";
   readonly groupId: string;
-  /** Counts changes of the members, their subscriptions and topics. */
+  /** The group epoch. It increases when members, subscriptions or subscribed topics change. */
   epoch = 1;
-  /** A hash of the subscribed topics at that epoch. */
+  /** A hash of the subscribed topics' metadata at the current group epoch. */
   metadataHash: Long = 0;
-  /** The epoch that the targets are for. */
+  /** The group epoch for which the target assignments were computed. */
   assignmentEpoch = 0;
   /** When the target assignments were computed, on the wall clock; 0 when the time does not matter. */
   assignmentTimestampMs = 0;
@@ -125,13 +125,15 @@ export class ConsumerGroup implements Group {
   readonly patterns = new Map<string, MatchedPattern>();
   /** Whether the log has a partition metadata record from Kafka 4.0. That record type is no longer used. */
   hasPartitionMetadata = false;
-  /** The topics that {@link metadataHash} was last compared with. */
+  /** The topic metadata against which {@link metadataHash} was last checked. */
   seenTopics: TopicsImage | null = null;
   /** The session timeouts of members. */
   readonly sessions = new Map<string, Deadline<GroupTimer>>();
-  /** Members whose deadline has passed while records of the group are in flight. */
+  /** Members that have timed out. Their removal waits until the group's in-flight records are written. */
   readonly overdue = new Set<string>();
-  /** A member that does not give up revoked partitions in time is removed, too. */
+  /**
+   * The revocation deadlines by member id. A member that does not release its revoked partitions in time is removed.
+   */
   readonly revocations = new Map<string, Deadline<GroupTimer>>();
   readonly #members = new Map<string, ConsumerMember>();
   readonly #instances = new Map<string, string>();
@@ -145,7 +147,7 @@ export class ConsumerGroup implements Group {
     return this.#members;
   }
 
-  /** The member with a `group.instance.id`. */
+  /** Returns the static member with this `group.instance.id`, if any. */
   ofInstance(instanceId: string): ConsumerMember | undefined {
     return this.#members.get(this.#instances.get(instanceId) ?? "");
   }
@@ -233,7 +235,7 @@ export class ConsumerGroup implements Group {
     return groupTombstones(this);
   }
 
-  /** The partition may belong to another member by now. */
+  /** Removes a member's partitions from the owner index, except those that another member owns by now. */
   #disown({ memberId, assigned, revoking }: ConsumerMember): void {
     for (const owned of [assigned, revoking]) {
       for (const [topicId, partitions] of owned) {

@@ -24,7 +24,7 @@ export function stepDescribeConsumerGroups(
   shard.reply(token, { groups });
 }
 
-/** The description of a group that only has an error. */
+/** Builds the ConsumerGroupDescribe result for a group that has an error. */
 export function describeConsumerError(
   groupId: string,
   errorCode: number,
@@ -70,7 +70,7 @@ function describeMember(
   };
 }
 
-/** Leaves out deleted topics, which have no name. */
+/** Converts an assignment to the response format, adding topic names. Omits deleted topics. */
 export function named(partitions: ReadonlyMap<Uuid, readonly number[]>, topics: TopicsImage) {
   return {
     topicPartitions: Array.from(partitions, ([topicId, ofTopic]) => ({

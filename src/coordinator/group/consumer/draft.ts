@@ -1,6 +1,6 @@
 /**
- * Computes the effects of a membership change on a consumer group: unused patterns are removed, the epoch rises, and
- * partitions are assigned again. A draft starts with the committed state and collects the records for the changes.
+ * Computes the records for a membership change of a consumer group, on a working copy of its committed state. A change
+ * can remove unused patterns, increase the group epoch and reassign partitions.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -27,13 +27,13 @@ export class Draft {
   readonly members: Map<string, ConsumerMember>;
   readonly patterns: Map<string, MatchedPattern>;
   epoch: number;
-  /** The epoch of the assignment that members follow. */
+  /** The group epoch of the current target assignment. */
   assignmentEpoch: number;
   readonly #shard: GroupShardState;
   readonly #topics: TopicsImage;
-  /** The assignments that differ from those of the group. */
+  /** The new target assignments by member id. They override the group's committed ones. */
   readonly #targets = new Map<string, Assignment>();
-  /** The results of {@link topicIdsOf}, by topic names and pattern. */
+  /** Caches the results of {@link topicIdsOf}, keyed by topic names and pattern. */
   readonly #topicIds = new Map<readonly string[], Map<string, ReadonlySet<Uuid>>>();
 
   constructor(
@@ -96,7 +96,7 @@ export class Draft {
     this.records.push({ type: "partitionMetadata", key: { groupId: group.groupId }, value: null });
   }
 
-  /** Assigns the partitions for the epoch, if that is due. */
+  /** Computes a new target assignment if the group epoch has advanced and the assignment interval has passed. */
   assign(): void {
     const { group, epoch, members } = this;
     const { groupId } = group;

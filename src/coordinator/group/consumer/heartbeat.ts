@@ -56,7 +56,7 @@ export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHea
   });
 }
 
-/** A response that only has an error. */
+/** Builds a ConsumerGroupHeartbeat error response. */
 export function heartbeatError(errorCode: number, errorMessage?: string): ConsumerGroupHeartbeatResponse {
   const nothing = { memberEpoch: 0, heartbeatIntervalMs: 0 };
   return errorMessage === undefined ? { errorCode, ...nothing } : { errorCode, errorMessage, ...nothing };
@@ -108,7 +108,10 @@ function leave(shard: GroupShardState, event: ConsumerHeartbeat): void {
   shard.write(groupId, [currentRecord(groupId, away)], onSettled);
 }
 
-/** A static member's replacement may commit offsets for the records that this member has read. */
+/**
+ * Resets the assignment epoch of each partition to 0, so that a static member's replacement may commit offsets for
+ * these partitions.
+ */
 function withoutEpochs(owned: Owned): Owned {
   return new Map(Array.from(owned, ([topicId, partitions]) => [
     topicId,

@@ -21,7 +21,7 @@ export interface Admitted extends FoundGroup {
   readonly replaces: ConsumerMember | null;
 }
 
-/** The group and the member of a heartbeat that joins or stays. */
+/** Finds and validates the group and the member of a heartbeat that is not a leave request. */
 export function admit(shard: GroupShardState, request: ConsumerGroupHeartbeatRequest): Admitted | Refusal {
   const { groupId, memberEpoch, instanceId } = request;
   const found = memberEpoch === 0 ? groupToJoin(shard, groupId) : groupOf(shard, groupId);
@@ -63,7 +63,8 @@ export function findJoining(
   const member = instanceId === null ? known : sameInstance;
   if (member === undefined) return { group, member: blankMember(memberId), isNew: true, replaces: null };
   if (instanceId === null) return { group, member, isNew: false, replaces: null };
-  // The check is skipped when the classic protocol is involved, because its members cannot announce a temporary leave.
+  // Rejects the join if the previous holder of the instance id has not left. Classic members cannot announce a
+  // temporary leave, so the check is skipped if either member is classic.
   if (member.epoch !== AWAY_EPOCH && member.classic === null && !isClassic) {
     return refuse(
       ErrorCode.UNRELEASED_INSTANCE_ID,
@@ -91,7 +92,10 @@ export function findLeaving(
   return { group, member };
 }
 
-/** A classic group is converted when the first member that uses the consumer protocol joins. */
+/**
+ * Returns the group for a joining member, creating it if needed. An existing classic group is converted to a consumer
+ * group.
+ */
 function groupToJoin(shard: GroupShardState, groupId: string): FoundGroup | Refusal {
   if (!shard.groups.has(groupId)) return { group: new ConsumerGroup(groupId), begins: [] };
   const classic = shard.groupOf(groupId, "classic");
@@ -118,8 +122,8 @@ function checkStaying(
   if (member.memberId !== request.memberId) return fencedInstance(member, request);
   const { memberEpoch, topicPartitions } = request;
   if (memberEpoch === member.epoch) return null;
-  // Accepts the previous epoch, because the last heartbeat response may have been lost. In that case the member owns
-  // only partitions that it should own.
+  // Accepts the previous epoch, because the last heartbeat response may have been lost. This requires that the member
+  // reports only partitions that are assigned to it.
   if (
     memberEpoch === member.previousEpoch && memberEpoch < member.epoch &&
     holdsOnly(topicPartitions, member.assigned)

@@ -1,4 +1,6 @@
-/** Finds the group for a member's request, or the error, with Kafka's codes and messages. */
+/**
+ * The result types of looking up a consumer group for a request: the group, or an error with Kafka's code and message.
+ */
 
 import type { GroupRecord } from "../types.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
@@ -10,7 +12,7 @@ export interface Refusal {
 
 export interface FoundGroup {
   readonly group: ConsumerGroup;
-  /** The records that create the group, if the group had another type until now. */
+  /** The records that must be written first if the group is being converted from another type; otherwise empty. */
   readonly begins: readonly GroupRecord[];
 }
 

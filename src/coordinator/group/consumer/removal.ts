@@ -32,7 +32,7 @@ function removalRecords(
 ): GroupRecord[] {
   const { groupId, members } = group;
   const records: GroupRecord[] = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  // A new coordinator does not know the topics until it gets its first request.
+  // Only increases the group epoch if the topics are unknown. A new coordinator learns them with its first request.
   if (shard.topics === null) records.push(groupRecord(groupId, group.epoch + 1, group.metadataHash));
   else {
     const draft = new Draft(shard, group, shard.topics, records);
@@ -78,7 +78,10 @@ export function awaitRejoin(shard: GroupShardState, group: ConsumerGroup, member
   if (!group.revocations.has(member.memberId)) armRevocation(shard, group, member);
 }
 
-/** Updates the deadlines of a member after a commit; `hasMoved` is true when the commit included its assignment. */
+/**
+ * Updates a member's session and revocation deadlines after its records are committed. `hasMoved` is true if those
+ * records included its assignment.
+ */
 export function watchMember(
   shard: GroupShardState,
   group: ConsumerGroup,

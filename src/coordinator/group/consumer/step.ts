@@ -14,14 +14,14 @@ import { memberTombstones } from "./records/tombstones.ts";
 /** The heartbeat of a member, and the known topics. */
 export interface MemberUpdate {
   readonly updated: ConsumerMember;
-  /** The partitions that the member reports; null when it reports none. */
+  /** The partitions that the member reports as owned; null if its heartbeat omits the list. */
   readonly held: NamedPartitions | null;
   readonly topics: TopicsImage;
-  /** The topics of patterns that had to be looked up. */
+  /** The matching topics of each pattern that was evaluated for this heartbeat. */
   readonly matches: ReadonlyMap<string, readonly string[]>;
 }
 
-/** The next state of the member, and the records for it. */
+/** Computes a member's next state after a heartbeat, and the records that store it. */
 export function planStep(
   shard: GroupShardState,
   { group, member: before, isNew, replaces, begins }: Admitted,

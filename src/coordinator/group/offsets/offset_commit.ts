@@ -18,9 +18,9 @@ import { offsetCommitRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord, RequestOf } from "../types.ts";
 
-/** From these versions on a client knows the errors of consumer groups (KIP-848, KIP-1319). */
+/** The first version of each API that supports the error codes of consumer groups (KIP-848, KIP-1319). */
 const CONSUMER_ERRORS_FROM = { offsetCommit: 9, txnOffsetCommit: 6 };
-/** The value that leaves the retention to the broker. */
+/** The `retentionTimeMs` that means "use the broker's default retention". */
 const NO_RETENTION_TIME = -1;
 
 export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
@@ -46,7 +46,7 @@ export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
   });
 }
 
-/** A response that refuses every partition of a request. */
+/** Builds an OffsetCommit response with `errorCode` for every requested partition. */
 export function commitError(
   request: Pick<OffsetCommitRequest, "topics">,
   errorCode: number,
@@ -106,7 +106,7 @@ function readCommit(
   return { records, response: { topics } };
 }
 
-/** Ends a transaction: appends its marker behind all offsets that were committed in it. */
+/** Appends a transaction's commit or abort marker, after all offsets that were committed in that transaction. */
 export function stepEndTransaction(
   shard: GroupShardState,
   { token, marker }: RequestOf<"endTransaction">,

@@ -36,7 +36,8 @@ export function stepOffsetDelete(
         if (subscribed) return { partitionIndex, errorCode: ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC };
         const known = shard.offsets.get(group.groupId, name, partitionIndex) !== undefined ||
           shard.pendingOffsets.has(group.groupId, name, partitionIndex);
-        // An extra tombstone is harmless; a missing tombstone would let an in-flight commit survive.
+        // Also writes a tombstone if a commit may be in flight. An extra tombstone is harmless, but a missing one would
+        // let that commit survive.
         if (known || mayBeInFlight) {
           records.push(offsetTombstone(group.groupId, name, partitionIndex));
         }
@@ -79,8 +80,8 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  // The driver deletes the state of a share group before this step. If state exists again, a member has joined and left
-  // in between.
+  // Makes the client retry if the share group still has partition state. The caller deleted that state just before, so
+  // a member must have joined and left since.
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
@@ -100,8 +101,8 @@ export function buryGroup(shard: GroupShardState, group: Group, options: Burial)
 }
 
 /**
- * Until the records are committed, the group is Dead and requests for it get a retriable error. If the commit fails,
- * the group is restored.
+ * Deletes a classic group. Until the tombstones are committed, the group is Dead and its requests get a retriable
+ * error. If the append fails, the group is restored.
  */
 function buryClassicGroup(
   shard: GroupShardState,
@@ -159,10 +160,10 @@ function recordsInFlight(shard: GroupShardState): Map<string, GroupRecord[]> {
   return byGroup;
 }
 
-/** Which offsets are to be removed; all of the group by default. */
+/** Selects the offsets to remove. By default, all offsets of the group are removed. */
 interface Removal {
   readonly selects?: (topic: string, value: OffsetCommitValue) => boolean;
-  /** Only the committed offsets of these topics. */
+  /** Limits the scan of committed offsets to these topics. */
   readonly topics?: Iterable<string>;
   /** The result of {@link recordsInFlight}, computed once for many groups. */
   readonly inFlight?: ReadonlyMap<string, readonly GroupRecord[]>;

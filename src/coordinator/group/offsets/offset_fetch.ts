@@ -21,8 +21,8 @@ export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offset
   if (errorCode !== ErrorCode.NONE) return shard.reply(token, fetchError(group, errorCode));
   const waits = requireStable && shard.mayHaveAppends(group.groupId);
   if (!waits) return shard.reply(token, fetchOffsets(shard, event));
-  // Waits for in-flight commits, because a stable response must include them. A failure makes the consumer look up the
-  // coordinator again. All consumers can do that, but consumers older than 3.9 do not retry after a timeout error.
+  // Waits for in-flight commits, because a stable response must include them. If the wait fails, responds with
+  // NOT_COORDINATOR. All consumers retry after that error, but those older than 3.9 do not retry after a timeout error.
   shard.afterInFlight((errorCode) => {
     const isKnown = errorCode === ErrorCode.NONE;
     shard.reply(
@@ -32,7 +32,7 @@ export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offset
   });
 }
 
-/** A result that refuses the whole group. */
+/** Builds an OffsetFetch result with a group-level error. */
 export function fetchError(group: OffsetFetchGroup, errorCode: number): OffsetFetchGroupResult {
   return { groupId: group.groupId, topics: [], errorCode };
 }
@@ -66,15 +66,18 @@ function fetchOffsets(
   return { groupId, topics, errorCode: ErrorCode.NONE };
 }
 
-/** A topic that was deleted and created again is a different topic, even while its former offsets are still stored. */
+/**
+ * Returns whether a stored offset belongs to the current topic of this name, and not to a deleted topic that had the
+ * same name.
+ */
 function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: OffsetCommitValue): boolean {
   const current = topics?.byName.get(name)?.id;
   return current === undefined || value?.topicId === ZERO_UUID || value?.topicId === current;
 }
 
 /**
- * Removes duplicates of topics that have offsets. Their stored metadata could otherwise make the response much larger
- * than the request.
+ * Removes duplicate request entries for topics that have offsets. Repeating their stored metadata could make the
+ * response much larger than the request.
  */
 function distinct(topics: readonly RequestedTopic[], offsets: GroupOffsets): readonly RequestedTopic[] {
   const stored = topics.filter(({ name }) => offsets.has(name));

@@ -35,7 +35,7 @@ export class OffsetStore {
     return this.#groups.get(groupId)?.get(topic)?.get(partition);
   }
 
-  /** Applies a record; a null value removes. */
+  /** Applies an offset commit record. A null value removes the offset. */
   apply(key: OffsetCommitKey, value: OffsetCommitValue | null): void {
     if (value === null) this.#remove(key);
     else this.#put(key, value);

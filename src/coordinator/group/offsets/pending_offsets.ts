@@ -1,6 +1,6 @@
 /**
- * Offsets committed in transactions that are still open (KIP-98). They take effect when the marker arrives, or never.
- * If a partition has two offsets, the later one in the log wins, no matter which one took effect first.
+ * Holds the offsets committed in open transactions (KIP-98). They take effect at the commit marker, and are dropped at
+ * an abort marker. If a partition has two offsets, the later one in the log wins, no matter which took effect first.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -11,7 +11,7 @@ interface PendingOffset {
   readonly key: OffsetCommitKey;
   /** Null when a later offset has taken effect already. */
   value: OffsetCommitValue | null;
-  /** Counts up in the order of the log. */
+  /** A sequence number that follows the order of the log. */
   readonly order: number;
 }
 
@@ -25,7 +25,7 @@ const NONE: readonly PendingOffset[] = [];
 
 export class PendingOffsets {
   readonly #byProducer = new Map<Long, Map<string, PendingOffset>>();
-  /** By group, then by partition. */
+  /** The pending offsets, keyed by group id and then by topic-partition. */
   readonly #byGroup = new Map<string, Map<string, PendingOffset[]>>();
   #order = 0;
 
@@ -37,7 +37,7 @@ export class PendingOffsets {
     return this.#byGroup.has(groupId);
   }
 
-  /** Whether a transaction that has an offset for the partition is open. */
+  /** Returns whether an open transaction has an offset of this group for the partition. */
   has(groupId: string, topic: string, partition: number): boolean {
     return this.#byGroup.get(groupId)?.has(nameOf(topic, partition)) === true;
   }
@@ -70,7 +70,7 @@ export class PendingOffsets {
     }
   }
 
-  /** The offset was removed, so the pending transactional offsets for its partition are removed too. */
+  /** Drops the pending transactional offsets of a partition, when its committed offset is deleted. */
   remove(key: OffsetCommitKey): void {
     for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {
       this.#drop(pending);

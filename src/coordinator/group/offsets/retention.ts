@@ -1,8 +1,9 @@
 /**
- * Expires offsets (`offsets.retention.minutes`, KIP-211). In a group without members, retention starts when the last
- * member leaves. In a simple group, it starts at each commit. In a stable consumer group, it also starts at each
- * commit, but applies only to topics that no member subscribes to any more. A group without members is deleted together
- * with its last offset.
+ * Expires committed offsets (`offsets.retention.minutes`, KIP-211).
+ *
+ * In an empty group, retention starts when the last member leaves. In a group that only stores offsets, it starts at
+ * each commit. In a stable consumer group it also starts at each commit, but only for topics that no member subscribes
+ * to. An empty group is deleted together with its last offset.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
@@ -12,7 +13,7 @@ import { offsetTombstone } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
 
-/** A sweep pauses after about this many offsets and groups, for a millisecond. */
+/** The retention sweep checks about this many offsets and groups, then pauses for a millisecond. */
 const SLICE = 10_000;
 const NEXT_SLICE_MS = 1;
 

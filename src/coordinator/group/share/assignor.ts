@@ -1,7 +1,7 @@
 /**
- * The assignor `simple` (KIP-932). Each partition goes to ceil(members / partitions) members, and the shares of two
- * members differ by at most one. Members keep their partitions as far as that allows. When subscriptions differ, each
- * topic is spread over its subscribers separately.
+ * The `simple` assignor of share groups (KIP-932). Each partition goes to ceil(members / partitions) members, and the
+ * members' partition counts differ by at most one. Within these rules, members keep their partitions. If subscriptions
+ * differ, each topic is assigned separately.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -26,7 +26,7 @@ interface Share {
   quota: number;
 }
 
-/** The assignment of each member, by its id. */
+/** Assigns the `assignable` partitions to `members`. Returns the assignments by member id. */
 export function assignShares(
   members: readonly Subscriber[],
   assignable: Assignment,
@@ -93,8 +93,8 @@ function give(share: Share, slot: Slot): void {
 }
 
 /**
- * Used when every member with room already has `slot`. A full member takes `slot` and passes one of its other
- * partitions to `open`.
+ * Assigns the partition `slot` when every member with room already has it. A full member takes `slot` and passes one of
+ * its other partitions to the member `open`.
  */
 function swap(shares: readonly Share[], open: Share, slot: Slot): void {
   const full = shares.find(({ slots }) => !slots.has(slot))!;

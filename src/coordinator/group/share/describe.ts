@@ -32,7 +32,7 @@ export function stepDescribeShareGroup(
   });
 }
 
-/** The description of a group that only has an error. */
+/** Builds the ShareGroupDescribe result for a group that has an error. */
 export function describeShareError(
   groupId: string,
   errorCode: number,

@@ -39,7 +39,9 @@ export function stepShareHeartbeat(shard: GroupShardState, event: Heartbeat): vo
   remove(shard, group as ShareGroup, memberId, shard.replyWhenSettled(token, left, heartbeatError));
 }
 
-/** The member as it was before its heartbeat. */
+/**
+ * Validates the sender of a heartbeat. Returns its stored member state, a blank member if it is joining, or an error.
+ */
 function admit(
   shard: GroupShardState,
   { groupId, members }: ShareGroup,
@@ -56,7 +58,7 @@ function admit(
     return refuse(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
   }
   const { epoch, previousEpoch } = member;
-  // If the member sends the previous epoch, the response to its last heartbeat was lost.
+  // Also accepts the previous epoch, because the last heartbeat response may have been lost.
   if (memberEpoch <= 0 || memberEpoch === epoch || memberEpoch === previousEpoch) return member;
   const [compared, more] = memberEpoch > epoch
     ? ["greater", ""]
@@ -68,7 +70,10 @@ function admit(
   );
 }
 
-/** The assignment that members follow after a step, and the partitions that the step begins to initialize. */
+/**
+ * The result of planning a heartbeat: the group's target assignment, and any partitions whose share state must now be
+ * initialized.
+ */
 interface Plan {
   readonly assignmentEpoch: number;
   readonly targets: ReadonlyMap<string, Assignment>;
@@ -128,7 +133,10 @@ function updatedFrom(
   return keys.every((key) => fields[key] === member[key]) ? member : { ...member, ...fields };
 }
 
-/** Bumps the epoch, assigns partitions and initializes partitions, each only if due, and adds the records. */
+/**
+ * Brings a share group up to date after a heartbeat. As needed, it bumps the group epoch, computes a new assignment and
+ * starts initializing partitions. Adds the resulting records to `records`.
+ */
 function planGroup(
   shard: GroupShardState,
   group: ShareGroup,

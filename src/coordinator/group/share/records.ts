@@ -1,4 +1,4 @@
-/** The records of `__consumer_offsets` that make a share group (KIP-932), all in version 0. */
+/** The `__consumer_offsets` record types that store a share group (KIP-932), all in version 0. */
 
 import type { Uuid } from "../../../core/ids.ts";
 import * as messages from "../../../protocol/records/share_group.ts";
@@ -6,7 +6,7 @@ import type { Decoded } from "../../../protocol/schema.ts";
 import type { Assignment } from "../consumer/consumer_group.ts";
 import type { GroupRecord } from "../types.ts";
 
-/** The messages of each record's key and value. `prefix` is Kafka's number of the type, which precedes the key. */
+/** The key and value schemas of each record type. `prefix` is Kafka's type number, which is written before the key. */
 export const shareRecordTypes = {
   shareMember: {
     prefix: 10,

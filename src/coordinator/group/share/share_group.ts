@@ -33,7 +33,10 @@ export function blankMember(memberId: string): ShareMember {
   };
 }
 
-/** The partitions of a group in the share coordinator. Only initialized ones are assigned. */
+/**
+ * The partitions for which a group has state in the share coordinator, by lifecycle phase. Only initialized partitions
+ * are assigned to members.
+ */
 export interface StatePartitions {
   readonly initializing: Assignment;
   readonly initialized: Assignment;
@@ -44,23 +47,24 @@ export class ShareGroup implements Group {
   readonly type = "share";
   readonly protocolType = "share";
   readonly groupId: string;
-  /** Counts changes of the members, their subscriptions and topics. */
+  /** The group epoch. It increases when members, subscriptions or subscribed topics change. */
   epoch = 1;
-  /** A hash of the subscribed topics at that epoch. */
+  /** A hash of the subscribed topics' metadata at the current group epoch. */
   metadataHash: Long = 0;
-  /** The epoch that the targets are for. */
+  /** The group epoch for which the target assignments were computed. */
   assignmentEpoch = 1;
   /** When the target assignments were computed, on the wall clock; 0 when the time does not matter. */
   assignmentTimestampMs = 0;
   readonly members = new Map<string, ShareMember>();
   readonly targets = new Map<string, Assignment>();
-  /** Null until the group has had a topic. */
+  /** The partitions that have state in the share coordinator; null until the group has had a topic. */
   partitions: StatePartitions | null = null;
   /**
-   * The topics image for which a heartbeat last found that the group needs no change. Reset to null after any change.
+   * The topic metadata against which the group was last found up to date, so that heartbeats can skip that check. Reset
+   * to null after any change of the group.
    */
   settledTopics: TopicsImage | null = null;
-  /** The topics whose state the driver is changing, each with a deadline on the monotonic clock. */
+  /** The topics with a share coordinator request in progress, each with its deadline on the monotonic clock. */
   readonly busyUntilMs = new Map<Uuid, number>();
   /** The session timeouts of members. */
   readonly sessions = new Map<string, Deadline<GroupTimer>>();
@@ -84,7 +88,7 @@ export class ShareGroup implements Group {
     return [...all].filter((topicId) => topics?.byId.has(topicId) !== false);
   }
 
-  /** A share group has no committed offsets. */
+  /** Rejects every offset commit, because share groups have no committed offsets. */
   checkCommit(): number {
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
@@ -102,7 +106,7 @@ export class ShareGroup implements Group {
     return (topic) => names.has(topic);
   }
 
-  /** An empty share group stays until it is deleted. */
+  /** Returns null, because share groups never expire. An empty group stays until it is deleted. */
   retentionStart(): null {
     return null;
   }

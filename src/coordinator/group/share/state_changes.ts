@@ -19,7 +19,10 @@ const NO_STATE: StatePartitions = {
   deleting: new Set(),
 };
 
-/** The share group with this id. A group created here exists only once its first record is committed. */
+/**
+ * Finds a share group, or returns an error. With `creates`, an unknown id gives a new group, which is registered only
+ * when its first record is committed.
+ */
 export function findShareGroup(
   shard: GroupShardState,
   groupId: string,
@@ -44,7 +47,7 @@ export function stateChangeError(errorCode: number, errorMessage: string | null 
 
 interface Planned {
   readonly records: readonly ShareGroupRecord[];
-  /** The partitions that the driver is going to change. */
+  /** The partitions whose state in the share coordinator is about to be changed. */
   readonly busy: readonly StartingPartition[];
 }
 
@@ -73,8 +76,8 @@ export function stepShareState(
 }
 
 /**
- * Writes the records of a step, if there are any. Further changes to the `busy` topics wait until the driver reports
- * its result.
+ * Writes `records`, if there are any, and then marks the `busy` topics as being changed. Further changes to these
+ * topics must wait for the share coordinator's result.
  */
 export function writeChange(
   shard: GroupShardState,
@@ -122,7 +125,10 @@ function plan(
   return { records, busy };
 }
 
-/** The uninitialized partitions of these topics. Partitions added to a known topic start at their first record. */
+/**
+ * Returns the partitions of these topics that have no share state yet. Partitions added to an already initialized topic
+ * start at offset 0.
+ */
 export function missingPartitions(
   { partitions }: ShareGroup,
   names: Iterable<string>,
@@ -159,7 +165,7 @@ function startDeleting(group: ShareGroup, partitions: readonly StatePartition[],
 
 /**
  * Updates the partition lists after the share coordinator has responded. If one partition has failed, its whole topic
- * stays listed. Otherwise the next attempt would mistake that partition for a newly added one.
+ * stays in progress. Otherwise the retry would mistake that partition for a newly added one.
  */
 function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
   const { initializing, initialized, deleting } = before;
@@ -177,7 +183,10 @@ function finished(before: StatePartitions, change: Extract<StateChange, { done: 
   };
 }
 
-/** Deleted topics are left out: the share coordinator removes their state by itself. */
+/**
+ * Builds the record of a group's partition lists. Omits deleted topics, because the share coordinator removes their
+ * state itself.
+ */
 function partitionsRecord(
   { groupId }: ShareGroup,
   lists: StatePartitions,

@@ -1,4 +1,4 @@
-/** The requests about share groups to a group shard, and their responses. */
+/** The types of the share group requests that a group shard handles, and of their responses. */
 
 import type { Uuid } from "../../../core/ids.ts";
 import type {
@@ -13,21 +13,26 @@ export interface StatePartition {
   readonly partition: number;
 }
 
-/** A partition to initialize. With the start offset -1 its leader applies `share.auto.offset.reset`. */
+/**
+ * A partition whose share state is to be initialized. If `startOffset` is -1, the partition leader applies
+ * `share.auto.offset.reset`.
+ */
 export interface StartingPartition extends StatePartition {
   readonly startOffset: number;
 }
 
 /**
- * The share coordinator stores the state of a group's partitions, and the group lists these partitions. So a change has
- * three steps: the group records it, the driver sends a request to the share coordinator, and the driver reports the
- * result with "initialized" or "deleted".
+ * A change to the share state of a group's partitions. The share coordinator stores that state; the group only lists
+ * the partitions.
+ *
+ * A change has three steps. The group records its intent, the shard's caller sends a request to the share coordinator,
+ * and the caller reports the result as "initialized" or "deleted".
  */
 export type StateChange =
   /** Changes nothing, and returns the initialized partitions. */
   | { readonly type: "list" }
   | { readonly type: "alter"; readonly partitions: readonly StartingPartition[] }
-  /** `topicIds` is null for all topics. */
+  /** Deletes the share state of `topicIds`, or of all topics if that is null. */
   | { readonly type: "delete"; readonly topicIds: readonly Uuid[] | null }
   | {
     readonly type: "initialized" | "deleted";
@@ -35,7 +40,7 @@ export type StateChange =
     readonly failed: readonly StatePartition[];
   };
 
-/** The partitions for which the driver must send a request to the share coordinator. */
+/** The partitions for which the shard's caller must send a request to the share coordinator. */
 export interface StateWork {
   readonly stateEpoch: number;
   readonly partitions: readonly StartingPartition[];

@@ -2,7 +2,7 @@
 
 import { parseExact, printExact } from "../../../core/text/exact_json.ts";
 
-/** A refused request, with a message for the user. */
+/** A failed HTTP request, with a message for the user. */
 class ApiError extends Error {
   override readonly name = "ApiError";
   readonly status: number;
@@ -23,7 +23,10 @@ export function here(address: string): string {
   return `.${address}`;
 }
 
-/** Reads JSON as `parseExact` does. Throws {@link ApiError} with the server's message for a refusal (RFC 9457). */
+/**
+ * Sends a request and parses the JSON response with `parseExact`. For an error response (RFC 9457), throws
+ * {@link ApiError} with the server's message.
+ */
 export async function request<T>(
   method: string,
   address: string,

@@ -8,30 +8,30 @@ const short = new Intl.NumberFormat("en", { notation: "compact", maximumSignific
 /** Shown for unknown values. */
 export const UNKNOWN = "–";
 
-/** `12,345`. */
+/** Formats a count with thousands separators, such as `12,345`. */
 export function count(value: number | null | undefined): string {
   return value === null || value === undefined || value < 0 ? UNKNOWN : whole.format(value);
 }
 
-/** `12.3K`, for places without much room. */
+/** Formats a number in compact form, such as `12.3K`, for narrow spaces. */
 export function compact(value: number | null | undefined): string {
   if (value === null || value === undefined || !Number.isFinite(value)) return UNKNOWN;
   return short.format(value);
 }
 
-/** `3.4 MiB`. */
+/** Formats a size in bytes, such as `3.4 MiB`. */
 export function bytes(value: number | null | undefined): string {
   if (value === null || value === undefined || value < 0 || !Number.isFinite(value)) return UNKNOWN;
   return humanBytes(value);
 }
 
-/** `3.4 MiB/s`. */
+/** Formats a byte rate, such as `3.4 MiB/s`. */
 export function byteRate(value: number | null | undefined): string {
   const text = bytes(value);
   return text === UNKNOWN ? text : `${text}/s`;
 }
 
-/** `12.3K/s`. */
+/** Formats a rate per second, such as `12.3K/s`. */
 export function rate(value: number | null | undefined): string {
   const text = compact(value);
   return text === UNKNOWN ? text : `${text}/s`;
@@ -60,7 +60,10 @@ export function duration(ms: number | null | undefined): string {
   return "1 min";
 }
 
-/** The number of digits in a timestamp beyond milliseconds: some producers send microseconds or nanoseconds instead. */
+/**
+ * Returns how many digits of a timestamp are finer than milliseconds (0, 3 or 6). Some producers send microseconds or
+ * nanoseconds.
+ */
 function digitsBehindMs(value: number | bigint): number {
   if (value >= 1e18) return 6;
   return value >= 1e15 && value < 1e16 ? 3 : 0;
@@ -81,7 +84,7 @@ export function timestamp(value: number | bigint | null | undefined): string {
   return `${day} ${clock(at)}.${padded(at.getMilliseconds(), 3)}${whole.slice(whole.length - digits)}`;
 }
 
-/** `14:03:07`, in the reader's time zone. */
+/** Formats a time of day, such as `14:03:07`, in the user's time zone. */
 export function clock(at: Date): string {
   return [at.getHours(), at.getMinutes(), at.getSeconds()].map((part) => padded(part)).join(":");
 }
@@ -90,7 +93,7 @@ function padded(part: number, width = 2): string {
   return String(part).padStart(width, "0");
 }
 
-/** `1 partition`, `3 partitions`. */
+/** Formats a count with its noun, such as `1 partition` or `3 partitions`. */
 export function plural(amount: number, one: string, many = `${one}s`): string {
   return `${whole.format(amount)} ${amount === 1 ? one : many}`;
 }

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The frame of every screen: the name, the navigation, the state of the connection. */
+/** The layout around every screen: the logo, the navigation and the connection status. */
 
 import type { ComponentChildren } from "preact";
 import { visible } from "../../../core/text/visible.ts";
@@ -10,7 +10,7 @@ import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
 import { isStale, runsPrograms, troubles } from "./state/view.ts";
 
-/** The screens; `isShown` hides those that this cluster or user has no data for. */
+/** The entries of the navigation. `isShown` hides a screen that does not apply to this cluster or user. */
 const places: readonly {
   readonly path: string;
   readonly label: string;
@@ -89,7 +89,7 @@ function StaleNote() {
   );
 }
 
-/** With `sluice dashboard`: the cluster, links to the others, and the login. */
+/** The top bar of `sluice dashboard`: links to the configured clusters, and the logout button. */
 function RemoteBar() {
   const { remote } = session.value;
   if (remote === undefined) return null;

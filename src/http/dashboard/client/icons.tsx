@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** Line drawings for the navigation, each of 24 by 24. */
+/** The SVG paths of the navigation icons, each on a 24 by 24 grid. */
 
 const drawings = {
   overview: "M3 12h4l3-7 4 14 3-7h4",

@@ -1,7 +1,9 @@
 /**
- * The rates of the last hour. A node records them for pages that are opened later, and an open page adds its own
- * samples. Record rates are computed from the change of offsets between two pulses. So they cover the whole cluster, no
- * matter which broker serves the page.
+ * The time series of the last hour, for the charts. A node records them for pages that are opened later, and an open
+ * page adds its own samples.
+ *
+ * Record rates are computed from the change of offsets between two samples. So they cover the whole cluster, no matter
+ * which broker serves the page.
  */
 
 import { totalLag } from "../../../core/lag.ts";
@@ -15,23 +17,24 @@ const COARSE_INTERVAL_S = 10;
 /** The maximum number of samples, regardless of their times. */
 const CAPACITY = 1_000;
 /**
- * The number of samples that a rate is averaged over. Groups are sampled half as often, and consumers commit in steps.
+ * The number of samples over which the produce rates (`ends`) and consume rates (`groups`) are averaged. Consume rates
+ * need more, because groups are sampled half as often and commit in steps.
  */
 const SMOOTHING = { ends: 3, groups: 5 };
 
 export type Sample = number | null;
 
 export interface HistoryOptions {
-  /** Pulses further apart than this are drawn as a gap, in milliseconds. */
+  /** If two samples are more than this many milliseconds apart, charts show a gap. */
   readonly gapMs: number;
   readonly smoothing?: typeof SMOOTHING;
   /** The maximum number of series; the series of single partitions may use at most half of it. */
   readonly maxSeries?: number;
 }
 
-/** Time series that share their times. */
+/** A set of time series with a common time axis. */
 export class History {
-  /** Unix seconds, ascending. */
+  /** The time of each sample, in Unix seconds, ascending. */
   readonly times: number[] = [];
   readonly #series = new Map<string, Sample[]>();
   readonly #gapMs: number;
@@ -46,7 +49,7 @@ export class History {
     this.#read = new Speed(smoothing.groups, seriesOfReader);
   }
 
-  /** One series; null where nothing is known. */
+  /** Returns the values of a series, one for each entry of `times`; null where the value is unknown. */
   series(name: string): readonly Sample[] {
     return this.#series.get(name) ?? this.times.map(() => null);
   }
@@ -56,7 +59,7 @@ export class History {
     return this.#series.get(name)?.at(-1) ?? null;
   }
 
-  /** Adds a pulse. Groups that a pulse does not contain keep their last values. */
+  /** Adds a sample from a live update. If the update has no group data, the lag series keep their last values. */
   add(layout: Layout, pulse: Pulse): void {
     const lastSeconds = this.times.at(-1);
     const seconds = pulse.atMs / 1_000;
@@ -76,12 +79,12 @@ export class History {
     if (ends.size > 0 && this.#read.rates.size === 0) this.#keep("out", sample);
     const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
     for (const [name, rate] of moving) sample.set(name, rate);
-    // The end offsets are used later to find the age of a position.
+    // Also stores the end offsets, so that {@link ageOf} can later tell how far behind in time a committed offset is.
     for (const [place, end] of ends) sample.set(`end:${place}`, end);
     this.#push(seconds, sample);
   }
 
-  /** The samples for a page that was just opened. */
+  /** The recorded history to send to a newly opened page, without the rates of single partitions. */
   get past(): Past {
     const drawn = [...this.#series].filter(([name]) => !isOfPartition(name));
     return {
@@ -90,7 +93,9 @@ export class History {
     };
   }
 
-  /** Adds samples that the node has recorded, up to their end. */
+  /**
+   * Merges in the history that the server has recorded. It replaces this page's own samples up to its last timestamp.
+   */
   fill({ times, series }: Past): void {
     const end = times.at(-1);
     if (end === undefined) return;
@@ -109,8 +114,8 @@ export class History {
   }
 
   /**
-   * The interval between samples above which there is a gap. It varies, because recorded samples are further apart than
-   * the page's own samples.
+   * The longest interval between two samples that is not drawn as a gap. It varies, because the server's samples are
+   * further apart than the page's own.
    */
   get #maxGapMs(): number {
     const [before, last] = this.times.slice(-2);
@@ -131,7 +136,7 @@ export class History {
     return null;
   }
 
-  /** Series with this prefix keep their last values. */
+  /** Copies the last value of every series whose name starts with `beginning` into `sample`. */
   #keep(beginning: string, sample: Map<string, number>): void {
     for (const [name, values] of this.#series) {
       const last = values.at(-1);

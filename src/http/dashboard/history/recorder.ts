@@ -1,6 +1,6 @@
 /**
- * Records the last hour of the cluster for pages that are opened later, whether or not a page is open. The total cost
- * does not grow with the number of nodes, because with more nodes each one samples less often.
+ * Records the cluster's last hour for the dashboard's charts, whether or not a page is open. In a large cluster each
+ * node samples less often, so the total cost does not grow with the number of nodes.
  */
 
 import { messageOf } from "../../../core/errors.ts";
@@ -11,12 +11,18 @@ import { type ClusterSample, Sampler } from "../sampling/sampler.ts";
 import { History } from "./history.ts";
 
 const PERIOD_MS = 10_000;
-/** Samples further apart than this are drawn as a gap: the machine slept. */
+/** Samples more than this many milliseconds apart are drawn as a gap, for example after the machine was suspended. */
 const GAP_MS = 300_000;
-/** How many brokers sample at the full rate; with more, each samples less often. */
+/**
+ * Up to this number of brokers, each samples every `PERIOD_MS`. In a larger cluster, each samples proportionally less
+ * often.
+ */
 const BROKERS_AT_PERIOD = 10;
 const MAX_SERIES = 1_000;
-/** Samples are far apart, so that rates need no smoothing; commits of consumers do. */
+/**
+ * The number of samples over which rates are averaged. Samples are far apart, so produce rates need no smoothing.
+ * Consume rates do, because consumers commit in steps.
+ */
 const SMOOTHING = { ends: 1, groups: 2 };
 
 /** The dependencies of the recorder. */
@@ -34,7 +40,7 @@ export class HistoryRecorder {
     this.#sample = sample;
   }
 
-  /** The recorder of a node, or of a remote cluster. */
+  /** Creates the recorder for a node, or for a remote cluster. */
   static of(context: ConsoleContext): HistoryRecorder {
     let sampler: Sampler | undefined;
     context.stopping.addEventListener("abort", () => sampler?.close(), { once: true });

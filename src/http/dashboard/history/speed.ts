@@ -1,4 +1,4 @@
-/** Computes how fast positions move, from samples of their values. */
+/** Computes rates per second from successive samples of offsets. */
 
 interface Interval {
   readonly seconds: number;
@@ -13,13 +13,16 @@ export class Speed {
   #recent: Interval[] = [];
   #rates: ReadonlyMap<string, number> = new Map();
 
-  /** Averages over this number of intervals; `totalsOf` returns the series that a position counts for. */
+  /**
+   * Rates are averaged over the last `intervals` intervals. `totalsOf` returns the names of the series to which a
+   * counter contributes.
+   */
   constructor(intervals: number, totalsOf: (position: string) => readonly string[]) {
     this.#intervals = intervals;
     this.#totalsOf = totalsOf;
   }
 
-  /** A second, by series. */
+  /** The current rates per second, keyed by series name. */
   get rates(): ReadonlyMap<string, number> {
     return this.#rates;
   }

@@ -1,4 +1,4 @@
-/** The part of the picture that changes only with the metadata. */
+/** Builds the dashboard's `Layout`: the brokers, topics and partitions, which change only with the cluster metadata. */
 
 import { describeCluster } from "../../../client/admin/cluster.ts";
 import { topicConfigValues } from "../../../client/admin/configs.ts";
@@ -42,7 +42,7 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
   return { clusterId: image.clusterId, nodeId: node.id, software: node.version, brokers, ...topics };
 }
 
-/** The layout of any cluster, over Kafka's protocol. */
+/** Builds the layout of a remote cluster from Kafka protocol requests. */
 export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "version">> {
   const all = await listTopics(cluster);
   // The minimum ISR size matters only for topics with out-of-sync replicas.
@@ -81,7 +81,10 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
   };
 }
 
-/** The first topics that have at most `maxPartitions` together, sorted by name. */
+/**
+ * Takes topics from the start of `all` until they would exceed `maxPartitions` in total. Returns them sorted by name,
+ * with the number of omitted topics.
+ */
 function limited<T extends { readonly partitions: readonly unknown[] }>(
   all: readonly T[],
   maxPartitions: number,

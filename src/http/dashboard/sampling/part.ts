@@ -1,11 +1,14 @@
-/** One part of the dashboard's data: the last value, and when to refresh it. */
+/** Caches one part of the dashboard's data, and refreshes it at its own interval. */
 
 import type { Clock } from "../../../platform/platform.ts";
 
-/** The refresh interval grows with the number of items, so that a big cluster costs no more than a small one. */
+/**
+ * The refresh interval of a cached value. It grows with the number of items, so that a large cluster causes no more
+ * load than a small one.
+ */
 export interface Pace<T> {
   readonly everyMs: number;
-  /** For each item, in milliseconds. */
+  /** The time added to the interval for each item, in milliseconds. */
   readonly perItemMs?: number;
   readonly itemsOf?: (value: T) => number;
 }

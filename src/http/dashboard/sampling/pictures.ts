@@ -1,4 +1,4 @@
-/** Converts the results of the admin functions to the compact form of a pulse. */
+/** Converts the results of admin requests to the compact form that the dashboard's live updates use. */
 
 import { describeLogDirs } from "../../../client/admin/cluster.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -9,7 +9,7 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import { reachableOffsets } from "../../../client/offsets.ts";
 import { type GroupPicture, type Layout, MAX_GROUPS, type StoragePicture } from "../picture.ts";
 
-/** The partitions of a layout, after the client has got their metadata. */
+/** Lists all partitions of a layout. First refreshes the client's metadata for topics whose leaders have changed. */
 export async function placesOf(cluster: Cluster, { topics }: Layout): Promise<TopicPartition[]> {
   const outdated = topics.filter(({ name, partitions }) => {
     const known = cluster.known(name)?.partitions;
@@ -21,7 +21,10 @@ export async function placesOf(cluster: Cluster, { topics }: Layout): Promise<To
   );
 }
 
-/** One offset of each partition by topic, in the order of the layout; -1 when the leader does not respond. */
+/**
+ * Fetches the offset at `timestamp` for each partition, grouped by topic in the layout's order. The offset is -1 if the
+ * leader does not respond.
+ */
 export async function offsetsOf(cluster: Cluster, layout: Layout, timestamp: number): Promise<number[][]> {
   const found = await reachableOffsets(cluster, await placesOf(cluster, layout), timestamp);
   return layout.topics.map(({ name: topic, partitions }) =>

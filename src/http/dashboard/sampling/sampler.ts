@@ -28,7 +28,7 @@ import { isSameLayout, layoutOfCluster, layoutOfImage } from "./layout.ts";
 import { Part } from "./part.ts";
 import { groupsOf, offsetsOf, placesOf, storageOf } from "./pictures.ts";
 
-/** The refresh intervals of the parts in milliseconds, and how much each item adds to them. */
+/** The refresh interval of each kind of data in milliseconds, and the time added for each item, such as a partition. */
 const INTERVALS = {
   layout: { everyMs: 900, perItemMs: 0.5 },
   offsets: { everyMs: 900, perItemMs: 2 },
@@ -38,12 +38,15 @@ const INTERVALS = {
   local: { everyMs: 900, perItemMs: 1 },
   transactions: { everyMs: 2_900, perItemMs: 4 },
 };
-/** Start offsets are fetched with every n-th fetch of end offsets. */
+/** Start offsets are refreshed only once per this many refreshes of the end offsets. */
 const STARTS_EVERY = 10;
-/** How long a pulse waits for parts that are being refreshed, in milliseconds. */
+/** How long a live update waits for data that is being refreshed, in milliseconds. */
 const WAIT_MS = 250;
 
-/** Short timeouts: a node is close to its brokers, and a broker that hangs must not delay the page. */
+/**
+ * The timeouts for sampling inside a node. They are short, because the brokers are near and a hanging broker must not
+ * delay the page.
+ */
 const NODE_TIMEOUTS = { requestTimeoutMs: 2_000, connectTimeoutMs: 1_000 };
 
 /** The state of the cluster at one time. `layout` is null if it has not changed since the previous sample. */
@@ -53,7 +56,7 @@ export interface ClusterSample {
 }
 
 interface SeenOffsets {
-  /** Of the layout. */
+  /** The version of the layout that these offsets belong to. */
   readonly version: number;
   readonly atMs: number;
   readonly topics: readonly TopicOffsets[];
@@ -75,7 +78,7 @@ export class Sampler {
   readonly #local: Part<LocalPicture | null>;
   readonly #transactions: Part<readonly TransactionPicture[]>;
 
-  /** The caller must {@link close} it. */
+  /** Creates a sampler with its own client of the cluster. The caller must {@link close} the sampler. */
   constructor(context: ConsoleContext) {
     const { clock } = context;
     const node = "node" in context ? context.node : null;
@@ -139,7 +142,9 @@ export class Sampler {
     };
   }
 
-  /** Refreshes the parts that are due and returns all data. Throws when a remote cluster gives no layout. */
+  /**
+   * Refreshes the data that is due and returns a sample. Throws if the metadata of a remote cluster cannot be loaded.
+   */
   async sample(): Promise<ClusterSample> {
     const changed = "node" in this.#context ? this.#changedImage(this.#context) : await this.#changedRemote();
     const layout = changed && { version: (this.#layout?.version ?? 0) + 1, ...changed };
@@ -208,7 +213,10 @@ export class Sampler {
   }
 }
 
-/** Throws when no controller responds in time. */
+/**
+ * Describes the metadata quorum. Returns "hidden" if the user may not see it or the cluster does not support the
+ * request. Throws if no controller responds in time.
+ */
 async function quorumOf(cluster: Cluster): Promise<QuorumPicture | "hidden"> {
   const { timers, requestTimeoutMs } = cluster.options;
   try {

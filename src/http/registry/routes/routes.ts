@@ -6,7 +6,7 @@ import * as schemas from "./schemas.ts";
 import * as settings from "./settings.ts";
 import * as subjects from "./subjects.ts";
 
-/** Returns a value for JSON, or a complete response. */
+/** The handler of a route. It returns a value to send as JSON, or a complete `Response`. */
 export type Answer = (request: RegistryRequest) => unknown;
 
 interface RegistryRoute {
@@ -61,7 +61,7 @@ const routes: readonly RegistryRoute[] = table.map(([name, answer]) => {
   return { method, parts: path.split("/"), answer };
 });
 
-/** A route that fits a request. */
+/** The handler and the path parameters of the route that matches a request. */
 export interface Match {
   readonly answer: Answer;
   readonly params: Readonly<Record<string, string>>;
@@ -87,7 +87,7 @@ function fits(pattern: readonly string[], parts: readonly string[]): boolean {
     pattern.every((part, index) => part.startsWith("{") || part === parts[index]);
 }
 
-/** The clusters that Confluent's tools bind roles to. */
+/** Returns the cluster ids that Confluent's tools use as the scope of role bindings. */
 function getServerId({ clusterId }: RegistryRequest): object {
   const clusters = { "kafka-cluster": clusterId, "schema-registry-cluster": "schema-registry" };
   return { id: "", scope: { path: [], clusters } };

@@ -21,8 +21,8 @@ import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "../sche
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
 /**
- * The versions with this id in the subject's context, provided that one of them belongs to the subject. If the subject
- * has no context, all contexts are searched.
+ * Finds the schema versions with this `id` in the context of `subject`. Returns none unless one of them belongs to
+ * `subject`. If `subject` names no context, all contexts are searched.
  */
 function versionsWith(state: RegistryState, id: number, subject: string): readonly StoredSchema[] {
   const { context, name } = parseSubject(subject);
@@ -34,7 +34,10 @@ function versionsWith(state: RegistryState, id: number, subject: string): readon
   return [];
 }
 
-/** The versions that have the id in the path and that the sender may see. Throws `RegistryError` if there are none. */
+/**
+ * Returns the schema versions that have the id in the request's path and are visible to the sender. Throws
+ * `RegistryError` if there are none.
+ */
 async function byId(
   request: RegistryRequest,
   { isFixed }: { readonly isFixed: boolean },
@@ -137,7 +140,7 @@ export async function listSchemas(request: RegistryRequest): Promise<readonly ob
   });
 }
 
-/** The requested names that are aliases, by the subject that they stand for. */
+/** Returns the aliases that match the request's prefix, grouped by the subject that they stand for. */
 function aliasesIn(request: RegistryRequest, state: RegistryState): Map<string, string[]> {
   const found = new Map<string, string[]>();
   for (const name of matchingSubjects(request, state.aliases, "")) {

@@ -26,7 +26,7 @@ import { metadataIn, ruleSetIn } from "../contract.ts";
 import { flagIn, textIn } from "../fields.ts";
 import { demandChange, demandSight } from "../rights.ts";
 
-/** The subject or context of the path; null where it has none. */
+/** Returns the subject or context in the request's path; null if the request is for the global settings. */
 function scopeOf(request: RegistryRequest, subjectOf = subjectIn): string | null {
   return request.params["subject"] === undefined ? null : subjectOf(request) || null;
 }
@@ -50,7 +50,8 @@ export async function putConfig(request: RegistryRequest): Promise<object> {
 }
 
 /**
- * The settings in a body, including those that it resets with null. In the body the level is called `compatibility`.
+ * Parses the settings that a request body changes; null resets a setting. The body's field `compatibility` becomes
+ * `compatibilityLevel`.
  */
 function changesIn(request: RegistryRequest): ConfigChanges {
   const body = fieldsIn(request);

@@ -1,4 +1,4 @@
-/** Subjects and their versions. */
+/** The handlers for the subjects of the schema registry and their versions. */
 
 import { deleteSubject, deleteVersion } from "../../../registry/changes/delete.ts";
 import { editVersion } from "../../../registry/changes/edit_version.ts";
@@ -24,15 +24,15 @@ import { numberIn, textsIn } from "../fields.ts";
 import { demandChange, demandSight, maySee } from "../rights.ts";
 import { registeredJson, textOf, versionInFormat, versionJson } from "../schema_json.ts";
 
-/** The prefix for all contexts. */
+/** The subject prefix that matches all contexts. */
 export const ANY_CONTEXT = ":*:";
 
-/** Whether a request includes deleted versions. */
+/** Returns whether a request asks for results with, without or only with deleted versions. */
 export function deletedIn(request: RegistryRequest): Deleted {
   return flag(request, "deletedOnly") ? "only" : flag(request, "deleted") ? "with" : "without";
 }
 
-/** The requested page of a list. */
+/** Applies the request's `offset` and `limit` parameters to a list. */
 export function pageOf<T>(request: RegistryRequest, all: readonly T[]): readonly T[] {
   const offset = Math.max(0, whole(request, "offset", 0));
   const limit = whole(request, "limit", -1);
@@ -57,7 +57,10 @@ export function matchingSubjects(
   });
 }
 
-/** A subject without a context is looked up in the default context first, and then in the other contexts. */
+/**
+ * Returns the qualified names under which to look for a subject. A subject without a context is looked up in the
+ * default context first, and then in the others.
+ */
 function everywhere({ contexts }: RegistryState, subject: string): string[] {
   const { context, name } = parseSubject(subject);
   return context === DEFAULT_CONTEXT ? contexts.map((one) => subjectText({ context: one, name })) : [subject];
@@ -77,7 +80,7 @@ export async function listVersions(request: RegistryRequest): Promise<readonly n
   return pageOf(request, state.versions(subject, deleted).map(({ version }) => version));
 }
 
-/** The version that a path names. Throws `RegistryError` when it is not there. */
+/** Returns the schema version that the request's path names. Throws `RegistryError` if it does not exist. */
 async function requestedVersion(
   request: RegistryRequest,
   deleted: "with" | "without" = flag(request, "deleted") ? "with" : "without",
@@ -122,7 +125,7 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
     : { id: version.id };
 }
 
-/** Makes a new version from an existing one, with other tags, metadata or rules. */
+/** Creates a new version from an existing one, with changed tags, metadata or rules. */
 export async function tagVersion(request: RegistryRequest): Promise<object> {
   const subject = newSubjectIn(request);
   demandChange(request.sender, subject);

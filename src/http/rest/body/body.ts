@@ -10,9 +10,12 @@ import { encodingsOf, unpacked } from "./content_encoding.ts";
 import { FREE_BYTES, type HttpLoad } from "../../load.ts";
 import { Problem } from "../problem.ts";
 
-/** How long a sender may take for a body, in milliseconds. */
+/** The timeout for receiving a request body, in milliseconds. */
 const SLOWEST_MS = 10_000;
-/** After this many milliseconds a sender is evicted when other requests need its slot. */
+/**
+ * A request whose body has been arriving for this many milliseconds may be rejected to free its slot for another
+ * request.
+ */
 const SLOW_MS = 1_000;
 /** The interval of the check for slow senders, in milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
@@ -46,7 +49,7 @@ interface Waiting {
  */
 export class BodyReader {
   readonly #parts: BodyReaderParts;
-  /** The longest waiting first. */
+  /** The request bodies that are still arriving, oldest first. */
   readonly #waiting = new Set<Waiting>();
   #timer: Timer | null = null;
 
@@ -156,7 +159,9 @@ function charsetOf(request: Request): string | null {
   return named === undefined || /^utf-?(8|16)/i.test(named) ? null : named;
 }
 
-/** Invalid text is refused, because replacement characters would change the stored data. */
+/**
+ * Decodes a request body to text. Rejects invalid bytes, because replacement characters would change the stored data.
+ */
 function decode(content: Bytes, charset: string | null): string {
   const bytes = content instanceof Uint8Array ? content : new Uint8Array(content);
   if (charset !== null) return decodeAs(charset, bytes);
@@ -183,7 +188,9 @@ function tooLarge(maxBytes: number): Problem {
   return new Problem(413, `the body is larger than ${maxBytes} bytes`);
 }
 
-/** A body without a Content-Length. `onPart` gets the size of each part, and the total. */
+/**
+ * Reads a body that has no Content-Length, up to `maxBytes`. `onPart` gets the size of each chunk and the total so far.
+ */
 async function readBounded(
   { body }: Request,
   maxBytes: number,
@@ -207,7 +214,7 @@ async function readBounded(
   return await new Blob(parts).arrayBuffer();
 }
 
-/** A JSON text as a value. Throws a {@link Problem}. */
+/** Parses a JSON body. Throws a {@link Problem} if it is invalid. */
 export function parseJson(text: string): unknown {
   try {
     return parseExact(text);

@@ -15,7 +15,7 @@ const inflateRaw: Unpack = promisify(zlib.inflateRaw);
 const brotli: Unpack = promisify(zlib.brotliDecompress);
 
 const NAMES = ["gzip", "deflate", "br", "zstd"];
-/** Each encoding costs memory and time before the body can be checked. */
+/** The maximum number of stacked content encodings. Each one costs memory and time before the body can be validated. */
 const MAX_ENCODINGS = 2;
 
 interface Bounds {
@@ -77,7 +77,10 @@ async function unpack(bytes: Uint8Array, encoding: string, { loop, maxBytes }: B
   }
 }
 
-/** "deflate" means the zlib format, but many clients send raw deflate data. */
+/**
+ * Returns whether the data has a zlib header. The "deflate" encoding requires one, but many clients send raw deflate
+ * data.
+ */
 function hasZlibHeader([first = 0, second = 0]: Uint8Array): boolean {
   return (first & 0x0f) === 8 && (first * 256 + second) % 31 === 0;
 }

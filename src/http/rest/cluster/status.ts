@@ -127,7 +127,7 @@ function statusOf({ clusterId, quorum, brokers, totals, reassignments }: Cluster
   };
 }
 
-/** The copied fraction of the data. */
+/** Returns the fraction of a reassignment's data that has been copied, from 0 to 1; null if a size is unknown. */
 export function progressOf(
   leaderBytes: number | null,
   movedBytes: number | null,

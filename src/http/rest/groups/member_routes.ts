@@ -36,7 +36,7 @@ import {
 } from "../../../admin/schema.ts";
 import { assignedPartitions } from "../../../admin/groups/describe.ts";
 
-/** How long a member may wait for the others of its group, in milliseconds. */
+/** The rebalance timeout of members that use HTTP, in milliseconds. */
 const REBALANCE_TIMEOUT_MS = 60_000;
 const MAX_ID_LENGTH = 32_000;
 
@@ -49,9 +49,7 @@ const instanceId = optional(
   nullable(string({ description: "The name of a static member (KIP-345).", minLength: 1, maxLength: 249 })),
 );
 
-/**
- * A name that the member chooses itself. With it, the member does not have to store the response to its registration.
- */
+/** A name that the member chooses itself. A member that uses it need not remember its member id and generation id. */
 const consumerId = optional(string({
   description: "A name of the member's own choice; with it neither memberId nor generationId is needed.",
   minLength: 1,
@@ -116,8 +114,8 @@ export const registerMemberRoute = route({
     for (const topic of body.topics ?? []) sender.demand(TopicRight.DESCRIBE, topic);
     const known = seats.find(group, body.consumerId);
     const seat = await joining(group, async (cluster) => {
-      // Describes the group first, because this call fails quickly when there is no coordinator. The members' own
-      // requests have longer timeouts.
+      // Describes the group first, to fail quickly if there is no coordinator. The join requests have much longer
+      // timeouts.
       await new GroupAdmin(cluster, group).describe();
       return await joinOnce(cluster, {
         ...defaultMembershipOptions,

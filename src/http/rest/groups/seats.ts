@@ -1,4 +1,4 @@
-/** The group registrations of members that choose their own name. */
+/** Remembers the member id and generation of REST consumers that identify themselves by their own `consumerId`. */
 
 /** A member's registration in its group. */
 export interface Seat {

@@ -1,4 +1,4 @@
-/** The assignors of the consumer protocol (KIP-848): the two of Kafka's coordinator, with Kafka's names. */
+/** The server-side assignors of the consumer protocol (KIP-848): `uniform` and `range`, as in Kafka. */
 
 import { addTo, compareTexts } from "../../../../core/collections/lists.ts";
 import type { Uuid } from "../../../../core/ids.ts";
@@ -8,9 +8,9 @@ import { Sharing } from "./sharing.ts";
 export interface Subscriber {
   readonly memberId: string;
   readonly instanceId: string | null;
-  /** Topics that exist. */
+  /** The ids of the subscribed topics that currently exist. */
   readonly topicIds: ReadonlySet<Uuid>;
-  /** Its last assignment. */
+  /** The subscriber's previous assignment. */
   readonly before: Assignment;
 }
 
@@ -71,7 +71,7 @@ class Share {
     this.#places.push(place);
   }
 
-  /** Starts with the subscriber's last assignment. */
+  /** Keeps the partitions of the subscriber's previous assignment that are still valid, and marks them in `taken`. */
   keep(taken: Set<string>, countOf: (topicId: Uuid) => number): void {
     const { topicIds, before } = this.subscriber;
     for (const [topicId, partitions] of before) {
@@ -85,7 +85,10 @@ class Share {
     }
   }
 
-  /** Moves this subscriber's last partition to a subscriber that has at least two fewer; false when there is none. */
+  /**
+   * Moves one partition to a subscriber of its topic that has at least two partitions fewer. Returns false if no such
+   * move exists.
+   */
   giveOne(byTopic: ReadonlyMap<Uuid, Sharing<Share>>): boolean {
     const asked = new Set<Uuid>();
     for (let index = this.#places.length - 1; index >= 0; index--) {
@@ -110,20 +113,20 @@ class Share {
 }
 
 /**
- * Moves partitions until they are balanced: no member has two more partitions than another member that could take one
- * from it.
+ * Moves partitions until the assignment is balanced. That is the case when no member can give a partition to a member
+ * that has at least two fewer.
  */
 function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Share>>): void {
   const sharings = new Set(byTopic.values());
   for (let isLevel = false; !isLevel;) {
     isLevel = true;
-    // After a move, the giving member still has more partitions than the receiving member had before. So the minimum
-    // never decreases.
+    // Computes the smallest assignment size once per round. This is safe, because a move never lowers the minimum.
     const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
     for (const share of shares.toSorted((one, other) => other.size - one.size)) {
       while (share.size >= least + 2 && share.giveOne(byTopic)) {
         isLevel = false;
-        // In the other groups of topics, the member that gave a partition may now have the fewest.
+        // Resets the cached minimums, because the member that gave a partition may now be the smallest subscriber of
+        // other topics.
         if (sharings.size > 1) { for (const sharing of sharings) sharing.forget(); }
       }
     }
@@ -153,7 +156,10 @@ const range: Assignor = (subscribers, countOf) => {
   return result;
 };
 
-/** Static members keep their place when they come back with another id. */
+/**
+ * Sorts static members by instance id, before the dynamic members. A static member thus keeps its position when it
+ * returns with a new member id.
+ */
 function byInstanceThenId(one: Subscriber, other: Subscriber): number {
   if (one.instanceId !== null && other.instanceId !== null) {
     return compareTexts(one.instanceId, other.instanceId);

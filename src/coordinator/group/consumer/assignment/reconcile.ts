@@ -13,7 +13,7 @@ import {
   type Owned,
 } from "../consumer_group.ts";
 
-/** Partitions as a heartbeat names them. */
+/** Partitions grouped by topic id, in the format of a heartbeat request. */
 export type NamedPartitions = readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[];
 
 export interface Goal {
@@ -21,9 +21,9 @@ export interface Goal {
   readonly target: Assignment;
   /** The topics that the member subscribes to and that exist. */
   readonly topicIds: ReadonlySet<Uuid>;
-  /** Whether its subscription has just changed. */
+  /** Whether the member's subscription has just changed. */
   readonly isNewSubscription: boolean;
-  /** The partitions that the member reports; null when it reports none. */
+  /** The partitions that the member reports as owned; null if its heartbeat omits the list. */
   readonly held: NamedPartitions | null;
   /** Whether any member owns a partition. */
   isOwned(topicId: Uuid, partition: number): boolean;

@@ -1,20 +1,22 @@
-/** Finds the member with the fewest partitions, again and again, while partitions are assigned to many members. */
+/**
+ * Repeatedly finds the member with the fewest partitions during an assignment, without scanning all members each time.
+ */
 
 export class Sharing<Share extends { readonly size: number }> {
   readonly #shares: readonly Share[];
-  /** The size of the smallest share, and the first index at which a share of that size may be. */
+  /** The fewest partitions that any member has. The search for such a member resumes at index `#from`. */
   #least = 0;
   #from: number;
 
-  /** `shares` must not be empty. */
+  /** Takes the growing assignments of the members that subscribe to a topic. `shares` must not be empty. */
   constructor(shares: readonly Share[]) {
     this.#shares = shares;
     this.#from = shares.length;
   }
 
   /**
-   * Returns the first of the smallest shares. Shares that were skipped are checked again when no share of that size is
-   * left.
+   * Returns the next member assignment with the fewest partitions. When none of the cached minimum size is left,
+   * recomputes the minimum and starts over.
    */
   smallest(): Share {
     while (true) {
@@ -27,7 +29,7 @@ export class Sharing<Share extends { readonly size: number }> {
     }
   }
 
-  /** Must be called when a share may have shrunk below the previous minimum. */
+  /** Invalidates the cached minimum. Must be called when a member may now have fewer partitions than that minimum. */
   forget(): void {
     this.#from = this.#shares.length;
   }

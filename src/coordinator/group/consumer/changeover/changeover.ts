@@ -1,7 +1,9 @@
 /**
- * Groups that change their protocol while their members are replaced one by one (KIP-848). The first member that uses
- * the consumer protocol converts a classic group; the other members continue unchanged. When the last consumer-protocol
- * member leaves, the remaining members form a classic group again.
+ * Converts groups between the classic and the consumer protocol during a rolling upgrade or downgrade of their members
+ * (KIP-848).
+ *
+ * A classic group becomes a consumer group when the first consumer-protocol member joins; the other members continue
+ * unchanged. It becomes classic again when the last consumer-protocol member leaves.
  */
 
 import { sum } from "../../../../core/collections/lists.ts";
@@ -81,8 +83,8 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
 }
 
 /**
- * A cooperative member (KIP-429) keeps reading the partitions from its last join until it has revoked them, even if the
- * leader has assigned them to nobody. They become free when the member rejoins without them.
+ * Marks the partitions that a member still owns, but that are assigned to nobody, as pending revocation. A cooperative
+ * member (KIP-429) keeps reading them until it has revoked them. They become free when it rejoins without them.
  */
 function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
   const unassigned = held.map(({ topicId, partitions }) => ({
@@ -115,7 +117,10 @@ function groupRecords({ groupId, members, targets, epoch, metadataHash }: Consum
   ];
 }
 
-/** Makes a group classic again if only `leaving` uses the consumer protocol; false when others do. */
+/**
+ * Converts a consumer group back to a classic group if all members except those in `leaving` use the classic protocol.
+ * Returns false if the group is not converted.
+ */
 export function downgrade(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -132,13 +137,14 @@ export function downgrade(
   const assignments = new Map(
     Array.from(classic.members.values(), (member) => [member.memberId, member.assignment]),
   );
-  // A classic group stores all members in one record; in a consumer group each member has its own records.
+  // Skips the downgrade if the members do not fit into the single record of a classic group. A consumer group has no
+  // such limit, because each member has its own records.
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
   // These assignments do not come from a leader, and may omit partitions. The record therefore names no leader, so that
   // a coordinator that loads it also starts a rebalance.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
-    // The group is still in place if the log has rejected the records.
+    // If the consumer group still exists, the append has failed and the downgrade is abandoned.
     if (shard.groups.get(groupId) === group) return;
     shard.putGroup(classic);
     for (const member of classic.members.values()) shard.armSession(member);
@@ -155,9 +161,9 @@ function mostBytesOf(member: Member): number {
   return assignment.length + metadataBytes + MAX_UTF8_BYTES * texts.length + OTHER_BYTES;
 }
 
-/** Of one UTF-16 unit. */
+/** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const MAX_UTF8_BYTES = 3;
-/** The size of the numbers and length prefixes that accompany a member's strings. */
+/** An upper bound for the numeric fields and length prefixes of one member in the group's record. */
 const OTHER_BYTES = 64;
 
 function classicOf(

@@ -18,7 +18,10 @@ import { isRefusal } from "../refusals.ts";
 import { awaitRejoin, keepAlive } from "../removal.ts";
 import { planStep, subscriptionOf } from "../step.ts";
 
-/** JoinGroup. `protocols` is our own copy of the request's protocols. */
+/**
+ * Handles a classic JoinGroup request for a consumer group. `protocols` is the request's protocol list without
+ * duplicates.
+ */
 export function joinConsumerGroup(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -48,8 +51,8 @@ export function joinConsumerGroup(
   if (typeof admitted === "number") return answer(admitted);
   if (isRefusal(admitted)) return answer(admitted.errorCode);
   const held = withIds(subscription.ownedPartitions ?? [], topics);
-  // The member was removed from the group, so other members may own its partitions now. It must revoke them before it
-  // can join.
+  // Rejects an unknown member that still owns partitions. It was removed from the group, so others may own them now,
+  // and it must revoke them first.
   if (admitted.isNew && admitted.replaces === null && held.length > 0) {
     return answer(ErrorCode.UNKNOWN_MEMBER_ID);
   }
@@ -92,7 +95,7 @@ function sharesProtocol(group: ConsumerGroup, protocols: readonly MemberProtocol
   return protocols.some(({ name }) => offers.every((offered) => offered.some((one) => one.name === name)));
 }
 
-/** Finds a static member by the id that it was given. */
+/** Finds a static member by its instance id. Returns an error code if it is unknown or `memberId` does not match. */
 function findStatic(
   group: ConsumerGroup,
   { memberId, instanceId }: { readonly memberId: string; readonly instanceId: string },
@@ -145,14 +148,15 @@ export function beatInConsumerGroup(
   }
   const isBehind = member.epoch < group.assignmentEpoch || member.state === MemberState.UNREVOKED ||
     (member.state === MemberState.UNRELEASED && !isWaiting(group, member)) ||
-    // Normally the heartbeat of a consumer-protocol member assigns the partitions, but no such member is left.
+    // Also requests a rejoin if a new assignment is due and only classic members are left. No consumer-protocol
+    // heartbeat will compute it then.
     (isAlone && group.epoch > group.assignmentEpoch);
   if (!isBehind) return ErrorCode.NONE;
   awaitRejoin(shard, group, member);
   return ErrorCode.REBALANCE_IN_PROGRESS;
 }
 
-/** Whether other members still own partitions that are assigned to this one. */
+/** Returns whether other members still own partitions of this member's target assignment. */
 function isWaiting(group: ConsumerGroup, { memberId, assigned }: ConsumerMember): boolean {
   for (const [topicId, partitions] of group.targets.get(memberId) ?? []) {
     for (const partition of partitions) {
@@ -163,7 +167,10 @@ function isWaiting(group: ConsumerGroup, { memberId, assigned }: ConsumerMember)
   return false;
 }
 
-/** The member that a request of the classic protocol comes from, or the error. */
+/**
+ * Finds the member that sent a classic-protocol request. Returns an error code if the member or its generation is
+ * invalid.
+ */
 function findMember(
   group: ConsumerGroup,
   { memberId, groupInstanceId, generationId }: {

@@ -36,7 +36,10 @@ export function readSubscription(metadata: Uint8Array): ConsumerProtocolSubscrip
   return decode(consumerProtocolSubscription, metadata);
 }
 
-/** The assignment that a leader wrote for a member; empty when there are no bytes. */
+/**
+ * Decodes the assignment that a classic leader wrote for a member. Returns an empty assignment for no bytes, and null
+ * for invalid bytes.
+ */
 export function readAssignment(bytes: Uint8Array): ConsumerProtocolAssignment | null {
   return bytes.length === 0
     ? { assignedPartitions: [], userData: null }

@@ -1,9 +1,9 @@
-/** The records of `__consumer_offsets` that make a consumer group (KIP-848), all in version 0. */
+/** The `__consumer_offsets` record types that store a consumer group (KIP-848), all in version 0. */
 
 import * as messages from "../../../../protocol/records/consumer_group.ts";
 import type { Decoded } from "../../../../protocol/schema.ts";
 
-/** The messages of each record's key and value. `prefix` is Kafka's number of the type, which precedes the key. */
+/** The key and value schemas of each record type. `prefix` is Kafka's type number, which is written before the key. */
 export const consumerRecordTypes = {
   consumerGroup: {
     prefix: 3,

@@ -46,7 +46,8 @@ export function patternRecord(
   return {
     type: "pattern",
     key: { groupId, regularExpression: pattern },
-    // In Kafka, `version` is the version of the metadata. Kafka looks the topics up again when it takes over the group.
+    // Writes 0 as `version`, where Kafka stores its metadata version. If Kafka takes over the group, it matches the
+    // pattern again.
     value: { topics: [...topics], version: 0, timestamp: timestampMs },
   };
 }
@@ -138,7 +139,7 @@ function applyMember(
   const { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs } = value;
   const classic = value.classicMemberMetadata;
   group.setMember({
-    // In a compacted log the records of a member come in any order.
+    // Starts from a blank member if there is none yet, because a compacted log has a member's records in any order.
     ...group.members.get(memberId) ?? blankMember(memberId),
     ...{ instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs },
     topicNames: value.subscribedTopicNames,

@@ -7,13 +7,13 @@ import { sum } from "../../../../core/collections/lists.ts";
 
 export interface FlowTopic {
   readonly name: string;
-  /** Records a second into each partition. */
+  /** The records per second produced to each partition. */
   readonly partitions: readonly number[];
 }
 
 export interface FlowGroup {
   readonly groupId: string;
-  /** Records a second out of each topic that the group reads. */
+  /** The records per second that the group consumes from each topic. */
   readonly reads: readonly { readonly topic: string; readonly rate: number }[];
 }
 
@@ -34,7 +34,7 @@ export interface FlowTopicBox extends FlowBox {
   readonly partitions: readonly FlowPartition[];
 }
 
-/** A band between two boxes; `from` and `to` are the middles of its ends. */
+/** A band that connects two boxes of the diagram. `from` and `to` are the centre points of its two ends. */
 export interface FlowBand {
   readonly id: string;
   readonly rate: number;
@@ -54,7 +54,7 @@ export interface FlowPicture {
 const MIN_BOX = 34;
 const MIN_BAND = 1.5;
 const GAP = 18;
-/** The height that all records together would take. */
+/** The height in pixels that represents the total record rate. */
 const FLOW_HEIGHT = 260;
 
 export function flowLayout(
@@ -101,7 +101,7 @@ export function flowLayout(
   };
 }
 
-/** Boxes of these sizes, one below the other. */
+/** Places boxes of the given sizes in a column, one below the other. */
 function stacked(sizes: readonly Omit<FlowBox, "x" | "y" | "width">[], x: number, width: number): FlowBox[] {
   let y = GAP;
   return sizes.map((size) => {
@@ -116,7 +116,7 @@ function bottomOf(boxes: readonly FlowBox[]): number {
   return last === undefined ? 0 : last.y + last.height + GAP;
 }
 
-/** Partitions have equal parts of their topic's height; the shade shows how busy each is. */
+/** Divides a topic's box into equally high boxes, one per partition. Their shading shows how busy each partition is. */
 function partitionsOf(box: FlowBox, rates: readonly number[]): FlowPartition[] {
   const height = box.height / Math.max(1, rates.length);
   return rates.map((rate, index) => ({
@@ -180,7 +180,7 @@ class Slots {
     this.#end = y + height;
   }
 
-  /** The middle of the next `size`. */
+  /** Reserves the next `size` pixels, and returns the y coordinate of their centre. */
   take(size: number): number {
     const room = Math.max(size, 4);
     const middle = Math.min(this.#next + room / 2, this.#end - Math.min(room, 4) / 2);

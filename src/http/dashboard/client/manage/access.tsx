@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** Access: users, ACLs and quotas, and the check of who may do what. */
+/** The Access screen: manages users, ACLs and quotas, and checks permissions. */
 
 import { useSignal } from "@preact/signals";
 import type { AclRule, listAcls } from "../../../../admin/access/acls.ts";
@@ -31,7 +31,7 @@ interface DialogProps {
   readonly onClose: () => void;
 }
 
-/** The fields that are not empty. */
+/** Returns `fields` without the entries that are null or empty. */
 const filled = (fields: Readonly<Record<string, string | null>>) =>
   Object.fromEntries(Object.entries(fields).filter(([, text]) => text)) as Record<string, string>;
 
@@ -69,7 +69,7 @@ const verdict = (isAllowed: boolean) => (
 );
 const userLink = (user: string) => <a href={hrefOf(["access", "check"], { user })}>{visible(user)}</a>;
 
-/** Creates a user, or with `user` changes the password. */
+/** The dialog that creates a user, or changes the password of `user` if one is given. */
 function PasswordDialog({ user, onDone, onClose }: DialogProps & { user?: string }) {
   const [name, password] = [useSignal(user ?? ""), useSignal("")];
   const save = () =>

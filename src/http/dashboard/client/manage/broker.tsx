@@ -18,7 +18,10 @@ const MAX_ROWS = 200;
 
 type Moves = { readonly moves: readonly PlannedMove[] };
 
-/** The first submit shows the plan, and the second starts it. A change of `options` discards the plan. */
+/**
+ * A dialog for replica moves. The first submit previews the plan, and the second starts it. Changing `options` discards
+ * the plan.
+ */
 function MovesDialog(
   { title, options = "", plan, start, onClose, children }: {
     title: string;

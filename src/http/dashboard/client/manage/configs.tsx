@@ -17,13 +17,15 @@ import { layout } from "../state/live.ts";
 import { useAddress } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
 
-/** Longer times count as "for ever", in milliseconds: a thousand years. */
+/** Durations above this many milliseconds (about a thousand years) are shown as "for ever". */
 const FOR_EVER_MS = 3.2e13;
 
 type Configs = OutputOf<typeof describeTopicConfigs>;
 type Config = Configs["configs"][number];
 
-/** A readable form of a large number; null when the number is short or no amount. */
+/**
+ * Formats a large config value as a duration or size. Returns null for a small value, or for a config that is neither.
+ */
 function inWords({ name, value }: Pick<Config, "name" | "value">): string | null {
   const amount = Number(value ?? NaN);
   if (!Number.isInteger(amount) || amount < 1_000) return null;
@@ -31,10 +33,10 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
   return name.endsWith("bytes") ? bytes(amount) : null;
 }
 
-/** A topic, a broker or all brokers. */
+/** The resource whose configs are shown: a topic, a broker or all brokers. */
 interface Owner {
   readonly address: string;
-  /** The `source` value of configs that are set on this owner itself, and the label to show for that source. */
+  /** The `source` value of configs that are set directly on this resource. `words` is the label shown for them. */
   readonly source: string;
   readonly words: string;
 }
@@ -74,7 +76,7 @@ function EditConfig(
   );
 }
 
-/** Kafka's documentation contains HTML tags. */
+/** Returns a config's documentation without the HTML tags that Kafka's texts contain. */
 const documentationOf = ({ documentation }: Config) =>
   (documentation ?? "").replaceAll(/<\/?[a-z]+\b[^>]*>/g, " ");
 
@@ -105,9 +107,12 @@ function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => v
   );
 }
 
-/** The configs of an owner; those set on the owner itself come first. `children` are shown next to the search field. */
+/**
+ * The table of a topic's or broker's configs, with those set directly on it first. `children` are shown next to the
+ * search field.
+ */
 export function ConfigTable({ owner, children }: { owner: Owner; children?: ComponentChildren }) {
-  // Reloads on each new layout, because a new layout means that the brokers have received a change.
+  // Reloads the configs whenever the cluster metadata (`layout`) changes, because a config may have changed too.
   const configs = useAnswer<Configs>(`${owner.address}?documentation=true`, { after: layout.value?.version });
   const filter = useAddress("find");
   const rank = ({ source }: Config) => source === owner.source ? 0 : source === "default" ? 2 : 1;

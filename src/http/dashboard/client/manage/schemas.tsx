@@ -16,18 +16,18 @@ import { useAnswer } from "../state/answer.ts";
 import { goTo, hrefOf, useAddress } from "../state/route.ts";
 
 const MAX_ROWS = 300;
-/** How long a comparison may take, in milliseconds. */
+/** The time limit for computing the diff of two schema versions, in milliseconds. */
 const DIFF_MS = 2_000;
 const LEVELS = ["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, `${level}_TRANSITIVE`]).concat(
   "NONE",
 );
 
-/** A version in the responses of Confluent's API. */
+/** A schema version, as Confluent's Schema Registry API returns it. */
 interface Version {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
-  /** Missing for Avro. */
+  /** The schema type; omitted for Avro, which is the default. */
   readonly schemaType?: string;
   readonly schema: string;
   readonly references?: readonly {

@@ -42,7 +42,7 @@ export function Panel(
   { title, aside, flush, children }: {
     title?: ComponentChildren;
     aside?: ComponentChildren;
-    /** The content reaches to the edges, as tables do. */
+    /** Whether the content extends to the panel's edges, without padding. Used for tables. */
     flush?: boolean;
     children: ComponentChildren;
   },
@@ -64,7 +64,7 @@ export function Chip({ tone = "plain", children }: { tone?: Tone; children: Comp
   return <span class={`chip ${tone}`}>{children}</span>;
 }
 
-/** A message beside the element that it is about. */
+/** An inline message, shown next to the element that it refers to. */
 export function Note({ tone = "plain", children }: { tone?: Tone; children: ComponentChildren }) {
   // Error messages quote names from the cluster.
   const shown = typeof children === "string" ? visibleLines(children) : children;
@@ -117,7 +117,7 @@ export function Figures(
   );
 }
 
-/** A share of a whole as a bar. */
+/** A horizontal bar that shows the fraction `share`, from 0 to 1. */
 export function Bar({ share, label, warn }: { share: number; label: string; warn?: boolean }) {
   const percent = Math.max(0, Math.min(1, share)) * 100;
   return (

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** A line chart of the last hour or less, which moves with every pulse. */
+/** A live line chart of up to the last hour. It advances with every update from the server. */
 
 import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -12,10 +12,10 @@ import { noteInAddress, route } from "../state/route.ts";
 import { colour, colours } from "../state/theme.ts";
 
 export interface Line {
-  /** A series of the history. */
+  /** The name of the data series in `history`. */
   readonly series: string;
   readonly label: string;
-  /** A variable of the style sheet, such as `--water`. */
+  /** The line's colour, as a CSS variable such as `--water`. */
   readonly colour: string;
 }
 
@@ -88,8 +88,8 @@ function Legend(
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
   /**
-   * Keeps the plot together with the lines that it was created for, because new lines may arrive before the new plot is
-   * created.
+   * Holds the plot together with the lines that it was created for, because the `lines` prop may change before the plot
+   * is recreated.
    */
   const drawn = useRef<{ readonly plot: uPlot; readonly lines: readonly Line[] } | null>(null);
   const pointed = useSignal<number | null>(null);
@@ -156,7 +156,7 @@ function dataOf(lines: readonly Line[]): uPlot.AlignedData {
 interface Drawing extends Omit<ChartProps, "title"> {
   readonly element: HTMLElement;
   readonly height: number;
-  /** The sample under the pointer. */
+  /** The index of the sample under the mouse pointer; null if there is none. */
   readonly pointed: Signal<number | null>;
 }
 

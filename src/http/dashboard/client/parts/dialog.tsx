@@ -19,7 +19,7 @@ export function FormDialog(
     danger?: boolean;
     ready?: boolean;
     wide?: boolean;
-    /** The label of the button that closes it. */
+    /** The label of the button that closes the dialog. */
     closing?: string;
     /** Submits the form. On an error the dialog shows it; otherwise the dialog closes, unless the result is "stay". */
     onSubmit: () => Promise<void | "stay">;
@@ -128,7 +128,7 @@ export function DeleteDialog(
     title: string;
     name: string;
     address: string;
-    /** The screen with the list. */
+    /** The list screen to open after the deletion, such as "groups". */
     list: string;
     onClose: () => void;
     children: ComponentChildren;

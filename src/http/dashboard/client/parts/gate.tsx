@@ -1,5 +1,7 @@
 /** @jsxImportSource preact */
-/** The symbol for a replica: filled for a leader, open for a follower, dashed when it is out of sync. */
+/**
+ * The icon of a replica: filled for a leader, outlined for a follower, and dashed for a replica that is out of sync.
+ */
 
 import type { ComponentChildren } from "preact";
 import type { PartitionView } from "../state/view.ts";

@@ -21,7 +21,7 @@ export function ValueView({ text, base64 }: { text: string | null | undefined; b
   return <pre class="json">{treeOf(prettyJson(text).values())}</pre>;
 }
 
-/** The tokens up to the end of the enclosing object or array. */
+/** Renders JSON tokens as a foldable tree, up to the end of the enclosing object or array. */
 function treeOf(tokens: IterableIterator<Token>): ComponentChildren[] {
   const parts: ComponentChildren[] = [];
   for (let next = tokens.next(); !next.done; next = tokens.next()) {

@@ -5,7 +5,7 @@ import type { ComponentChildren } from "preact";
 import { visible } from "../../../../core/text/visible.ts";
 import { useAddress } from "../state/route.ts";
 
-/** A wide table that scrolls on a narrow window, by keyboard too. `heads` are its `th` elements. */
+/** A table that scrolls horizontally in a narrow window, also with the keyboard. `heads` are its `th` elements. */
 export function Table(
   { label, heads, class: look, children }: {
     label: string;
@@ -30,9 +30,9 @@ export function Table(
 
 interface Head {
   readonly head: string;
-  /** The look of the column, such as `number` for numbers, which stand on the right. */
+  /** The CSS class of the column, such as `number` for right-aligned numbers. */
   readonly class?: string;
-  /** Whether only screen readers read the head out, because the column explains itself. */
+  /** Whether the header is hidden from everyone except screen readers, because the column needs no label. */
   readonly isHeadHidden?: boolean;
 }
 
@@ -54,7 +54,7 @@ interface RowsProps<T> {
   readonly keyOf: (row: NoInfer<T>) => string | number;
 }
 
-/** Names from the cluster may contain control characters. */
+/** Escapes control characters in a text cell, because names from the cluster may contain them. */
 const shown = (cell: ComponentChildren) => typeof cell === "string" ? visible(cell) : cell;
 
 export function ColumnTable<T>(
@@ -91,7 +91,7 @@ export function SortedTable<T>(
   { rows, columns, order, most = Infinity, ...others }: RowsProps<T> & {
     columns: readonly SortableColumn<T>[];
     order: string;
-    /** The number of rows that are drawn. */
+    /** The maximum number of rows to show. */
     most?: number;
   },
 ) {

@@ -16,7 +16,7 @@ import type { RecordSearch } from "./record_search.ts";
 import { copyOf, sendRecords, TargetFields, useTarget } from "./send_again.tsx";
 import { storedRecord } from "./stored_record.ts";
 
-/** The most characters of an export, which the browser holds in memory. */
+/** The maximum size of an export in characters. It is limited because the browser holds the export in memory. */
 const MAX_EXPORT_LENGTH = 1_000_000_000;
 /** The maximum total length of the records in one request, in characters. A single larger record may exceed it. */
 const REQUEST_LENGTH = 250_000;
@@ -41,7 +41,7 @@ function useAllMatches(search: RecordSearch, isolation: Isolation) {
   return { forEach, status: <p class="quiet" role="status">{status.value}</p> };
 }
 
-/** The search that a dialog repeats. */
+/** Shows the conditions of the search that the dialog will run again. */
 function Conditions({ search: { isEdited, conditions, topic } }: { search: RecordSearch }) {
   if (isEdited) return <Note tone="bad">The search form has changed. Cancel, and press Search first.</Note>;
   if (conditions.length === 0) return <p>The search has no filter: all records of {topic} match.</p>;

@@ -10,7 +10,7 @@ import { decodedOf, fieldOf, type StoredRecord, storedRecord } from "./stored_re
  */
 function cellOf(text: string): string {
   const isFormula = /^(\s*[=+\-@]|[\t\r\n])/.test(text) && !/^-\d+(\.\d+)?$/.test(text);
-  // The quotes also keep the cell whole where the separator is a semicolon.
+  // Quotes everything except plain numbers. This also keeps a cell intact in spreadsheets that split at semicolons.
   return /^[\d.-]*$/.test(text) && !isFormula
     ? text
     : `"${isFormula ? "'" : ""}${text.replaceAll('"', '""')}"`;
@@ -37,7 +37,7 @@ export interface ExportFormat {
   line(record: RecordJson, columns: readonly string[]): string;
 }
 
-/** The formats by their file endings. */
+/** The export formats, keyed by file extension. */
 export const exportFormats: Readonly<Record<string, ExportFormat>> = {
   jsonl: { mediaType: "application/x-ndjson", head: () => "", line: (record) => `${printExact(record)}\n` },
   csv: {

@@ -8,10 +8,7 @@ import { path, request } from "../api.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";
 import { followTopic } from "./tail.ts";
 
-/**
- * The page sizes: the number of matches after which a search pauses, and the number of matches in one step of an
- * export.
- */
+/** The number of matches after which a search pauses. `BULK_PAGE` is the number of matches per request in an export. */
 const PAGE = 50;
 const BULK_PAGE = 2_000;
 
@@ -20,10 +17,10 @@ export const MAX_DRAWN = 500;
 
 /** All partitions. */
 export const ALL = "all";
-/** Starts with new records. */
+/** The value of the "Start at" field that follows new records as they arrive. */
 export const FOLLOW = "follow";
 const NEWEST = "newest";
-/** Fields that are passed unchanged to the URL and to REST. */
+/** The search fields that are copied unchanged into the page's URL and into the REST request. */
 const TERMS = ["key", "value", "filter", "keyAs", "valueAs"] as const;
 
 type Query = Readonly<Record<string, string>>;
@@ -36,7 +33,7 @@ export interface Progress {
   readonly isDone: boolean;
 }
 
-/** The steps of one search on the server. */
+/** Runs one search on the server as a series of paged requests. */
 class SearchSteps {
   progress: Progress | null = null;
   readonly #address: string;
@@ -47,7 +44,7 @@ class SearchSteps {
     this.#query = { ...query, scan: "1000000" };
   }
 
-  /** A step that fails or is stopped can be repeated. */
+  /** Fetches up to `limit` further matches. If the call fails or is aborted, it can be repeated. */
   async next(limit: number, stop: AbortSignal): Promise<SearchResult["records"]> {
     const address = `${this.#address}?${new URLSearchParams({ ...this.#query, limit: String(limit) })}`;
     const { records, continuation, remaining, isDone, ...step } = await request<SearchResult>(
@@ -67,13 +64,13 @@ const byTime = (a: StoredRecord, b: StoredRecord) =>
   Number(a.timestamp > b.timestamp) - Number(a.timestamp < b.timestamp) || a.partition - b.partition ||
   a.offset - b.offset;
 
-/** The Unix milliseconds of a local time; null for none. */
+/** Converts a local date and time to Unix milliseconds; null if the text is empty or invalid. */
 function msOf(local: string): number | null {
   const ms = new Date(local).getTime();
   return Number.isNaN(ms) ? null : Math.max(0, ms);
 }
 
-/** A timestamp in the format of inputs for local time; empty for none. */
+/** Formats a timestamp as the value of a `datetime-local` input; empty if it is missing or invalid. */
 function localTime(text: string | null): string {
   const at = new Date(text ?? NaN);
   if (Number.isNaN(at.getTime())) return "";
@@ -85,13 +82,13 @@ export class RecordSearch {
   readonly partition = signal(ALL);
   readonly from = signal(NEWEST);
   readonly offset = signal("0");
-  /** Times are local here, and UTC in the address. */
+  /** The start of the time range. It is in local time here, and in UTC in the page's URL. */
   readonly time = signal("");
   readonly until = signal("");
   readonly key = signal("");
   readonly value = signal("");
   readonly filter = signal("");
-  /** Empty to use the schemas that the records name. */
+  /** The type as which keys are decoded; empty to use the schema that each record refers to. */
   readonly keyAs = signal("");
   readonly valueAs = signal("");
 
@@ -100,18 +97,18 @@ export class RecordSearch {
   readonly firstDrawn = signal(0);
   /** Null before the first step, and while following. */
   readonly progress = signal<Progress | null>(null);
-  /** The number of matches that have arrived; null unless following. */
+  /** The number of matches received while following new records; null in a normal search. */
   readonly arrived = signal<number | null>(null);
   readonly isBusy = signal(false);
   readonly problem = signal<string | null>(null);
   readonly topic: string;
-  /** The query of the last start. */
+  /** The query parameters of the most recently started search. */
   #query: Query = {};
   #steps: SearchSteps | null = null;
   #page = PAGE;
   #stop = new AbortController();
 
-  /** `query` holds the URL parameters, as {@link inAddress} writes them. */
+  /** Fills the search form from the URL parameters in `query`, as {@link inAddress} writes them. */
   constructor(topic: string, query: URLSearchParams) {
     this.topic = topic;
     for (const name of [...TERMS, "partition", "from", "offset"] as const) {
@@ -120,7 +117,7 @@ export class RecordSearch {
     for (const name of ["time", "until"] as const) this[name].value = localTime(query.get(name));
   }
 
-  /** The form as parameters of the address; null for default values. */
+  /** The search form as URL parameters. A field with its default value is null. */
   get inAddress(): Readonly<Record<string, string | null>> {
     const { from: { value: from }, partition } = this;
     const utc = (ms: number | null) => ms === null ? null : new Date(ms).toISOString();
@@ -145,7 +142,10 @@ export class RecordSearch {
     return JSON.stringify({ ...this.#terms, ...this.#range }) !== JSON.stringify(this.#query);
   }
 
-  /** Restarts the search with the current form. The first page has room for a record from each of the `partitions`. */
+  /**
+   * Restarts the search with the current form. The page size grows with `partitions`, so that one record of each
+   * partition fits.
+   */
   async start(partitions: number): Promise<void> {
     this.stop();
     const terms = this.#terms;
@@ -193,7 +193,10 @@ export class RecordSearch {
     this.isBusy.value = false;
   }
 
-  /** Repeats the last search up to the present end, in the order of the offsets. */
+  /**
+   * Runs the last search again up to the current end of the topic, and yields all matches in partition and offset
+   * order.
+   */
   async *allMatches(
     isolation: Isolation,
     stop: AbortSignal,
@@ -218,7 +221,8 @@ export class RecordSearch {
   }
 
   async #follow(terms: Query, stop: AbortSignal): Promise<void> {
-    // Browsers hide the reason why a stream was rejected. So this runs an empty search, which reports the reason.
+    // Runs an empty search first, to get a useful error message. Browsers do not reveal why an event stream was
+    // rejected.
     await new SearchSteps(this.topic, { ...terms, from: "latest" }).next(1, stop);
     await new Promise((resolve, reject) => {
       stop.addEventListener("abort", resolve);

@@ -32,7 +32,7 @@ function isForRow(event: MouseEvent): boolean {
   return !isMarking && (event.target as Element).closest("button, a") === null;
 }
 
-/** A link that starts at a record. */
+/** Returns a link that opens the records screen at this record. */
 function linkTo({ partition, offset }: StoredRecord): string {
   const query = { partition: String(partition), from: "offset", offset: String(offset) };
   return hrefOf(route.value.path, query);
@@ -127,7 +127,7 @@ function CachedRows({ record, columns }: { record: StoredRecord; columns: string
   return useMemo(() => <RecordRows record={record} paths={columnsIn(columns)} />, [record, columns]);
 }
 
-/** `columns` lists the paths of fields to show, separated by commas. */
+/** The table of records. `columns` is a comma-separated list of field paths to show as extra columns. */
 export function RecordTable({ records, columns }: { records: readonly StoredRecord[]; columns: string }) {
   const fields = columnsIn(columns).map((head) => ({ head }));
   return (

@@ -50,12 +50,12 @@ export function TargetFields({ target: { cluster, topic } }: { target: Target })
   );
 }
 
-/** The stored bytes of a record, as REST takes them. */
+/** Returns the stored key, value and headers of a record, in the format of a REST produce request. */
 export function copyOf({ key, keyBase64, value, valueBase64, headers }: StoredRecord) {
   return { key, keyBase64, value, valueBase64, headers };
 }
 
-/** Resolves with the number of records; throws unless all were stored. */
+/** Produces records through the REST API, and resolves with their number. Throws if any record is rejected. */
 export async function sendRecords(
   to: { cluster: string; topic: string },
   records: readonly object[],
@@ -72,8 +72,8 @@ export async function sendRecords(
 }
 
 /**
- * A key or value for editing in a text field. It is decoded if a schema can encode it again; otherwise it is shown as
- * stored.
+ * Holds the editing state of a record's key or value. The text is the decoded form if a schema can encode it again;
+ * otherwise it is the stored form.
  */
 function usePart(record: StoredRecord, part: "key" | "value") {
   const schema = record[`${part}Schema`];
@@ -84,7 +84,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
   return {
     text,
     hint: schema ? `JSON, written with schema ${schema.id}` : base64 === undefined ? undefined : "Base64",
-    /** The header that names the schema of the old bytes. */
+    /** The name of the schema id header to drop, because it no longer applies after an edit; null if there is none. */
     staleHeader: isEdited && schema ? `__${part}_schema_id` : null,
     changes() {
       if (!isEdited) return {};

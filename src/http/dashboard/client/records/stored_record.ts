@@ -11,7 +11,7 @@ export interface Header {
   readonly valueBase64?: string;
 }
 
-/** A record in the format `text`. */
+/** A record as the REST API returns it in its `text` format. */
 export type StoredRecord = Omit<RecordJson, "key" | "value" | "headers" | "decodedKey" | "decodedValue"> & {
   readonly key?: string | null;
   readonly value?: string | null;
@@ -35,13 +35,16 @@ export function decodedOf(record: StoredRecord, part: "key" | "value"): string |
   return part === "key" ? record.decodedKey : record.decodedValue;
 }
 
-/** The key or value as text: decoded, as stored, or else in base64; null for none. */
+/**
+ * Returns a record's key or value as text. Prefers the decoded form, then the stored text, then base64. Returns null
+ * for a null key or value.
+ */
 export function textOf(record: StoredRecord, part: "key" | "value"): string | null {
   const base64 = record[`${part}Base64`];
   return decodedOf(record, part) ?? (base64 === undefined ? record[part] ?? null : `base64 ${base64}`);
 }
 
-/** The paths in a list such as `value.total, headers.trace`. */
+/** Splits a list such as `value.total, headers.trace` into distinct field paths. */
 export function columnsIn(text: string): string[] {
   return [...new Set(text.split(",").map((one) => one.trim()).filter((one) => one !== ""))];
 }

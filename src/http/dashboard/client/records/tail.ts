@@ -5,7 +5,7 @@ import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { here, path } from "../api.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";
 
-/** The number of records that are kept. */
+/** The maximum number of newest records kept while following a topic. */
 const MAX_KEPT = 200;
 /**
  * How often the page shows new records, in milliseconds. A busy topic produces records faster than anybody can read

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** How records move: from producers into the partitions of topics, and from there to groups. */
+/** The Flow screen: a diagram of how records move from producers to partitions, and from there to consumer groups. */
 
 import { useEffect, useRef } from "preact/hooks";
 import { useSignal } from "@preact/signals";
@@ -12,10 +12,10 @@ import { goTo, hrefOf } from "../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
 
-/** Only the busiest topics are drawn; more would be unreadable. */
+/** The maximum number of topics in the diagram, to keep it readable. The busiest ones are chosen. */
 const MAX_TOPICS = 10;
 const MAX_GROUPS = 10;
-/** Below this width in pixels, only the names are shown. */
+/** Below this width in pixels, labels show only names, without rates or lag. */
 const NARROW = 560;
 
 function busiest(topics: readonly TopicView[]): readonly TopicView[] {
@@ -64,7 +64,10 @@ function TopicBox({ box, isNarrow }: { box: FlowTopicBox; isNarrow: boolean }) {
   );
 }
 
-/** The average position of a group's topics, so that few bands cross; -1 when none of its topics is drawn. */
+/**
+ * Returns the average position of a group's topics in the diagram, or -1 if none is drawn. Groups are sorted by it, so
+ * that few bands cross.
+ */
 function placeOf(read: readonly string[], topics: readonly TopicView[]): number {
   const places = read.map((name) => topics.findIndex((topic) => topic.name === name)).filter((place) =>
     place >= 0

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The failure laboratory: what happens when nodes of the demo cluster fail. Only `sluice demo` has it. */
+/** The failure injection screen, which stops, freezes or isolates nodes. It exists only in `sluice demo`. */
 
 import { useSignal } from "@preact/signals";
 import type { DemoAction, DemoNode } from "../../../demo.ts";
@@ -14,7 +14,7 @@ import { PartitionMap } from "./partition_map.tsx";
 
 interface Deed {
   readonly label: string;
-  /** The action's effect, shown in advance. */
+  /** The description of the action, shown in the confirmation dialog. */
   readonly effect: string;
   readonly isHarsh: boolean;
 }

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The manual: the pages that `sluice help` prints, as the node that serves the dashboard has them. */
+/** The Manual screen. It shows the same pages as `sluice help`, loaded from the node that serves the dashboard. */
 
 import type { Block, Span, Text } from "../../../../manual/markdown.ts";
 import { path } from "../api.ts";

@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The screen of the node that serves the dashboard: its requests and resources. */
+/** The panel with the request rates and resource use of the node that serves the dashboard. */
 
 import { bytes, count, duration, rate } from "../format.ts";
 import { Empty, Panel } from "../parts/basics.tsx";

@@ -91,7 +91,7 @@ function Lagging() {
 }
 
 interface Shown extends ChartProps {
-  /** The text beside the title, for a node. */
+  /** Returns the caption beside the chart's title, given the id of the node that serves the page. */
   aside(node: number | string): string;
 }
 
@@ -139,7 +139,7 @@ const charts: readonly Shown[] = [
 
 export function Overview() {
   const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
-  // The other charts are about the node that serves the page.
+  // All charts except the first describe the node that serves the page, so they are shown only if there is such a node.
   const hasNode = layout.value?.nodeId !== -1 && pulse.value?.isQuorumHidden !== true;
   const node = layout.value?.nodeId ?? UNKNOWN;
   return (

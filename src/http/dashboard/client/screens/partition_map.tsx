@@ -1,7 +1,5 @@
 /** @jsxImportSource preact */
-/**
- * A map of partitions and brokers: a row for each topic, a column for each broker, and a gate symbol for each replica.
- */
+/** A map of partitions and brokers: a row for each topic, a column for each broker, and an icon for each replica. */
 
 import { plural } from "../format.ts";
 import { Empty, Panel } from "../parts/basics.tsx";
@@ -11,7 +9,7 @@ import { ColumnTable } from "../parts/table.tsx";
 import { hrefOf, useAddressFlag } from "../state/route.ts";
 import { brokerViews, topicShapes, type TopicView } from "../state/view.ts";
 
-/** Topics that are drawn at most. */
+/** The maximum number of topics shown in the map. */
 const MAX_TOPICS = 100;
 
 function Gates({ topic, broker }: { topic: TopicView; broker: number }) {

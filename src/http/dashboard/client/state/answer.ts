@@ -1,4 +1,4 @@
-/** The requests that a component sends to the node while it is shown. */
+/** The hook with which a component loads data from the server while it is shown. */
 
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
@@ -20,11 +20,11 @@ export interface Answer<T> {
   readonly answer: T | null;
   /** The error message for the user; null when the request succeeded. */
   readonly problem: string | null;
-  /** Repeats the request after a change: now, and again when the brokers know of the change. */
+  /** Reloads the data after a change: once now, and again when the brokers have had time to apply the change. */
   askAgain(): void;
 }
 
-/** Requests `address` as soon as it is set, and again when it changes. */
+/** Loads JSON from the URL `address`, and reloads it when `address` changes. A null address loads nothing. */
 export function useAnswer<T>(address: string | null, { everyMs, after }: AskOptions = {}): Answer<T> {
   // Each result is stored with its address, so that a screen never shows the previous address's data.
   const last = useSignal<

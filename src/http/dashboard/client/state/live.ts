@@ -16,7 +16,7 @@ import { History } from "../../history/history.ts";
 export type Connection = "connecting" | "live" | "lost";
 
 export const connection = signal<Connection>("connecting");
-/** The error while `sluice dashboard` cannot reach its cluster. */
+/** The error message while `sluice dashboard` cannot reach its cluster; otherwise null. */
 export const problem = signal<string | null>(null);
 export const session = signal<Session>({ demo: false });
 /** Whether the cluster has a schema registry that this page can use; false until the session is loaded. */
@@ -25,9 +25,9 @@ export const layout = signal<Layout | null>(null);
 export const pulse = signal<Pulse | null>(null);
 export const groups = signal<readonly GroupPicture[] | null>(null);
 export const storage = signal<StoragePicture | null>(null);
-/** Pulses further apart than this are drawn as a gap, in milliseconds. */
+/** If two updates from the server are more than this many milliseconds apart, charts show a gap. */
 const GAP_MS = 3_500;
-/** Transactions that are open for long, the oldest first. */
+/** The long-running open transactions, oldest first. */
 export const transactions = signal<readonly TransactionPicture[]>([]);
 /** The rates of the last hour. */
 export const history = new History({ gapMs: GAP_MS });
@@ -39,7 +39,7 @@ export function latestRate(series: string): number {
   return history.latest(series) ?? 0;
 }
 
-/** A page that is hidden for longer than this closes its stream, in milliseconds. */
+/** The event stream is closed once the page has been hidden for this many milliseconds. */
 const HIDDEN_MS = 20_000;
 /** A stream without events for this long counts as dead, in milliseconds. */
 const SILENCE_MS = 5_000;
@@ -48,7 +48,7 @@ const RETRY_MS = 1_000;
 const FIRST_RETRY_MS = 50;
 
 let source: EventSource | null = null;
-/** How often in a row the stream broke. */
+/** The number of consecutive failures of the event stream. */
 let failures = 0;
 let hiding: ReturnType<typeof setTimeout> | undefined;
 
@@ -80,7 +80,7 @@ function open(): void {
     problem.value = (JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail;
     connection.value = "lost";
   });
-  // Browsers stop retrying after a status other than 200, for example from a proxy without a broker.
+  // Reconnects manually, because browsers stop retrying after a status other than 200, such as an error from a proxy.
   stream.onerror = giveUp;
 }
 
@@ -122,7 +122,7 @@ export function startLive(): void {
   });
 }
 
-/** Loads the data of the time when the page was hidden. */
+/** Loads the server's recorded history, to fill the charts for the time when the page was closed or hidden. */
 async function loadPast(): Promise<void> {
   try {
     const response = await fetch(here("/dashboard/history"));
@@ -134,7 +134,7 @@ async function loadPast(): Promise<void> {
   }
 }
 
-/** Loads the session: what this page may show. */
+/** Loads the session, which says which features this page may show. */
 export async function loadSession(): Promise<void> {
   try {
     const response = await fetch(here("/dashboard/session"));

@@ -3,7 +3,7 @@
 import { type Signal, signal, useSignal, useSignalEffect } from "@preact/signals";
 
 export interface Route {
-  /** `#/topics/orders/records` is `["topics", "orders", "records"]`. */
+  /** The path segments. For example, `#/topics/orders/records` gives `["topics", "orders", "records"]`. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
 }
@@ -22,7 +22,7 @@ function decode(segment: string): string {
   }
 }
 
-/** The fragment of a place. */
+/** Builds the URL fragment for a screen from its path segments and query parameters. */
 export function hrefOf(
   path: readonly (string | number)[],
   query: Readonly<Record<string, string>> = {},
@@ -34,10 +34,10 @@ export function hrefOf(
 }
 
 export const route = signal<Route>(parseRoute(globalThis.location?.hash ?? ""));
-/** Increases when the user navigates, but not when a screen updates its own address. */
+/** A counter that increases when the user navigates, but not when a screen updates its own URL. */
 export const visits = signal(0);
 
-/** Follows the address bar. */
+/** Keeps `route` in sync with the browser's address bar. */
 export function followLocation(): void {
   addEventListener("hashchange", () => {
     route.value = parseRoute(location.hash);
@@ -50,8 +50,8 @@ export function goTo(path: readonly string[]): void {
 }
 
 /**
- * Stores the state of the screen in the address, for reloads and links; null removes a parameter. The back button
- * still goes to the previous screen.
+ * Stores the screen's state in the URL, so that reloads and links keep it. A null value removes a parameter. No history
+ * entry is added, so the back button still goes to the previous screen.
  */
 export function noteInAddress(values: Readonly<Record<string, string | null>>): void {
   const { path, query: before } = route.peek();
@@ -70,7 +70,7 @@ export function useAddress(name: string, usual = ""): Signal<string> {
   return useNoted(name, usual, { read: (text) => text ?? usual, write: (value) => value });
 }
 
-/** A boolean that is stored in the address under `name`. */
+/** Returns a boolean signal that is stored in the URL parameter `name`. */
 export function useAddressFlag(name: string): Signal<boolean> {
   return useNoted<boolean>(name, false, { read: (text) => text !== null, write: () => "yes" });
 }

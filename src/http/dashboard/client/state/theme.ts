@@ -17,7 +17,7 @@ function stored(): Theme {
 
 export const theme = signal<Theme>("system");
 
-/** Increases when the colours change, for drawings on a canvas. */
+/** A counter that increases when the colour scheme changes, so that canvas drawings can be repainted. */
 export const colours = signal(0);
 
 export function chooseTheme(next: Theme): void {
@@ -39,8 +39,8 @@ export function startTheme(): void {
 }
 
 /**
- * Reads a colour from the style sheet, such as `--water`. A canvas can use the value, because the build has replaced
- * light-dark().
+ * Reads a CSS colour variable, such as `--water`. The value works on a canvas, because the build replaces
+ * `light-dark()` with plain colours.
  */
 export function colour(name: string): string {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim();

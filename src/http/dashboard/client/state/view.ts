@@ -1,4 +1,4 @@
-/** The data for the screens, combined from the layout and the newest pulse. */
+/** The data for the screens, combined from the cluster metadata (`layout`) and the newest live update (`pulse`). */
 
 import { computed } from "@preact/signals";
 import type {
@@ -17,13 +17,13 @@ import { count, plural } from "../format.ts";
 import { connection, groups, layout, pulse, storage } from "./live.ts";
 
 export interface BrokerView extends BrokerLayout {
-  /** Without internal topics, as everywhere by default. */
+  /** The number of partitions that this broker leads, excluding internal topics. */
   readonly leaders: number;
   readonly replicas: number;
-  /** The leaders of Kafka's internal topics. */
+  /** The number of partitions of internal topics that this broker leads. */
   readonly internalLeaders: number;
   readonly internalReplicas: number;
-  /** Replicas here that are not in sync, of all topics. */
+  /** The number of this broker's replicas that are out of sync, including those of internal topics. */
   readonly outOfSync: number;
   readonly dataBytes: number;
   readonly isVoter: boolean;
@@ -34,7 +34,7 @@ export interface BrokerView extends BrokerLayout {
 export interface PartitionView extends PartitionLayout {
   readonly topic: string;
   readonly index: number;
-  /** -1 when not known. */
+  /** The partition's log start offset; -1 if unknown. */
   readonly start: number;
   readonly end: number;
   readonly sizeBytes: number;
@@ -55,7 +55,7 @@ export interface TopicView {
 }
 
 export interface GroupView extends GroupPicture {
-  /** In records. */
+  /** The group's total lag, in records. */
   readonly lag: number;
   readonly topics: readonly string[];
 }
@@ -63,7 +63,10 @@ export interface GroupView extends GroupPicture {
 export const topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
 export const groupViews = computed(() => groupsOf(groups.value));
-/** The topics without their offsets and sizes. This value changes only with the layout, not with every pulse. */
+/**
+ * The topics without their offsets and sizes. It is recomputed only when the metadata changes, not with every live
+ * update.
+ */
 export const topicShapes = computed(() => topicsOf(layout.value, null, null));
 /** The partitions of {@link topicShapes}. */
 export const partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));

@@ -18,7 +18,7 @@ const ALL = "";
 interface Move {
   readonly topic: string;
   readonly partition: number;
-  /** Null when the group had no position. */
+  /** The committed offset before the reset; null if the group had none. */
   readonly before: number | null;
   readonly after: number;
 }
@@ -90,7 +90,7 @@ function positionOf({ to, offset, time }: Target): string {
   return to.value === "time" ? `@${new Date(time.value).getTime()}` : to.value;
 }
 
-/** Resets the offsets, or returns what would change. */
+/** Resets a group's offsets and returns the changes. With `dryRun`, only returns them. */
 async function move(groupId: string, target: Target, dryRun: boolean): Promise<readonly Move[]> {
   const { value: topic } = target.topic;
   const answer = await request<{ moves: readonly Move[] }>(
@@ -163,7 +163,10 @@ export function DeleteGroup({ group: { groupId }, onClose }: { group: GroupView;
   );
 }
 
-/** The first submit only counts. */
+/**
+ * The dialog that sends a share group's dead letters back to their topics. The first submit is a dry run that only
+ * counts them.
+ */
 export function RedriveGroup({ group: { groupId }, onClose }: { group: GroupView; onClose: () => void }) {
   type Result = OutputOf<typeof redriveGroup>;
   const last = useSignal<Result & { readonly dryRun: boolean } | null>(null);

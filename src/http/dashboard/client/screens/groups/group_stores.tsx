@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** The stores of a stream program, derived from their changelogs; nothing for other groups. */
+/** Shows the state stores of a stream program, found through their changelog topics. Shows nothing for other groups. */
 
 import { bytes, rate } from "../../format.ts";
 import { Panel } from "../../parts/basics.tsx";
@@ -9,8 +9,8 @@ import { hrefOf } from "../../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../../state/view.ts";
 
 /**
- * The suffix that a program adds to its application id to name the changelog topic of a store. Kafka Streams uses the
- * same naming.
+ * Matches the suffix `-STORE-changelog`, which follows the application id in the name of a changelog topic. Kafka
+ * Streams uses the same naming.
  */
 const CHANGELOG = /^-(.+)-changelog$/;
 
@@ -19,7 +19,10 @@ interface StoreView {
   readonly changelog: TopicView;
 }
 
-/** One application id may be a prefix of another; then the longer id wins. */
+/**
+ * Finds a program's state stores by the names of their changelog topics. If a name starts with two application ids, it
+ * belongs to the longer id.
+ */
 function storesOf(
   groupId: string,
   topics: readonly TopicView[],

@@ -1,16 +1,17 @@
 /** @jsxImportSource preact */
-/** The topology of a stream program, as reported by its instances; nothing for other groups. */
+/** Shows the topology of a stream program, as reported by its instances. Shows nothing for other groups. */
 
 import { path } from "../../api.ts";
 import { Panel } from "../../parts/basics.tsx";
 import { useAnswer } from "../../state/answer.ts";
 import type { GroupView } from "../../state/view.ts";
 
-/** The name prefix of the assignors that know the topology. */
+/** The name prefix of the assignors of Sluice's stream programs. Only such groups report a topology. */
 const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
-  // A group has no assignor while it rebalances, but it still belongs to the same program.
+  // Requests the topology only for a stream program. During a rebalance the group has no assignor, so nothing is
+  // requested, but it is still the same program.
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
   const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;
   if (!topology) return null;

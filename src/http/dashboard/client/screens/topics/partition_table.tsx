@@ -22,7 +22,7 @@ export function Replicas({ partition }: { partition: PartitionView }) {
   );
 }
 
-/** The failures of remote storage, once for each cause. */
+/** Shows one error note for each distinct remote storage failure of a topic. */
 export function RemoteFailures({ topic: { partitions } }: { topic: TopicView }) {
   const failures = new Set(partitions.map(({ remote }) => remote?.failure ?? "").filter((one) => one !== ""));
   return (

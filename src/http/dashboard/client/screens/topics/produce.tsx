@@ -18,7 +18,7 @@ interface Stored {
   readonly offset: number | null;
 }
 
-/** Any number of names and values; a name may occur several times. */
+/** The editor for a record's headers: any number of names and values. A name may occur several times. */
 export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }) {
   const change = (at: number, part: "key" | "value", text: string) =>
     headers.value = headers.value.map((one, index) => {
@@ -77,7 +77,7 @@ export function jsonOf(text: string): unknown {
 
 export function ProduceDialog({ topic, onClose }: { topic: TopicView; onClose: () => void }) {
   const subject = `${topic.name}-value`;
-  // If this request fails, values are sent exactly as the user typed them.
+  // Looks up whether the topic has a value schema. If the lookup fails, values are sent exactly as the user typed them.
   const { answer: subjects } = useAnswer<readonly string[]>(
     hasRegistry.value ? `/subjects?${new URLSearchParams({ subjectPrefix: subject })}` : null,
   );

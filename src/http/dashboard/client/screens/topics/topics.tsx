@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** All topics. */
+/** The Topics screen: the list of all topics. */
 
 import { useSignal } from "@preact/signals";
 import { Chip, Empty, PageHead, Panel } from "../../parts/basics.tsx";
@@ -12,7 +12,7 @@ import { type TopicView, topicViews, withInternal } from "../../state/view.ts";
 import { CreateTopic } from "./topic_create.tsx";
 import { FirstRecord } from "../first_record.tsx";
 
-/** Rows that are drawn at most; the filter finds the others. */
+/** The maximum number of rows shown. The user can find other topics with the filter. */
 const MAX_ROWS = 300;
 
 const columns: readonly SortableColumn<TopicView>[] = [
