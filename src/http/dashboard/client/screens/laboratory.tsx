@@ -32,7 +32,7 @@ const deeds: Readonly<Record<DemoAction, Deed>> = {
   },
   restart: {
     label: "Restart",
-    effect: "It is stopped in order and started again, as in a rolling upgrade.",
+    effect: "It is shut down cleanly and started again, as in a rolling upgrade.",
     isHarsh: false,
   },
   kill: {
@@ -44,7 +44,7 @@ const deeds: Readonly<Record<DemoAction, Deed>> = {
   isolate: {
     label: "Isolate",
     effect:
-      "Nothing passes between it and the other nodes any more, while clients still reach it. The others fence it; what it led is led elsewhere, and writes to it are refused.",
+      "It is cut off from the other nodes, but clients can still reach it. It is fenced, its partitions get new leaders, and writes to it are rejected.",
     isHarsh: true,
   },
   heal: { label: "Heal", effect: "Its connections to the other nodes work again.", isHarsh: false },

@@ -78,7 +78,7 @@ function Followers() {
         { head: "Follows", class: "number", cell: ({ lags }) => count(lags.length) },
         { head: "Behind", class: "number", cell: ({ lags }) => count(lags.filter((lag) => lag > 0).length) },
         { head: "Lag", class: "number", cell: ({ lags }) => count(lags.reduce((sum, lag) => sum + lag, 0)) },
-        { head: "Most of one", class: "number", cell: ({ lags }) => count(Math.max(0, ...lags)) },
+        { head: "Highest lag", class: "number", cell: ({ lags }) => count(Math.max(0, ...lags)) },
         { head: "Logs", class: "number", cell: ({ dataBytes }) => bytes(dataBytes) },
       ]}
     />

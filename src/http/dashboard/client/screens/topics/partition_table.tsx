@@ -29,7 +29,7 @@ export function RemoteFailures({ topic: { partitions } }: { topic: TopicView }) 
     <>
       {[...failures].map((failure) => (
         <Note key={failure} tone="bad">
-          Remote storage fails, and the disk keeps what is not copied: {failure}
+          Remote storage is failing; segments that are not copied yet stay on the local disk: {failure}
         </Note>
       ))}
     </>
