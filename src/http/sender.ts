@@ -1,4 +1,4 @@
-/** Permissions of a request's sender, beyond those that the routes declare. */
+/** Types that let a handler check permissions of a request's sender, in addition to those that its route declares. */
 
 import type { Caller } from "../admin/operation.ts";
 import type { HttpRequestInfo } from "../platform/http.ts";
@@ -11,7 +11,7 @@ export interface Sender extends Caller {
   demandChange?(): void;
 }
 
-/** The context of a request; without a sender it is {@link anybody}. */
+/** The context of a request. If `sender` is missing, the sender is {@link anybody}. */
 export interface SentInfo extends HttpRequestInfo {
   readonly sender?: Sender;
 }

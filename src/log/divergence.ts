@@ -3,9 +3,11 @@
 import type { EpochEnd, KnownEpochs } from "./files/leader_epoch_cache.ts";
 
 /**
- * The offset at which the follower truncates its log. The leader sends its largest epoch at or below the follower's
- * last epoch, and that epoch's end offset in its log. If the follower does not know that epoch, it keeps its records of
- * older epochs, and the next fetch continues from there.
+ * Returns the offset to which a follower must truncate its log.
+ *
+ * `leader` is the leader's largest epoch at or below the follower's last epoch, with that epoch's end offset on the
+ * leader. If the follower does not have that epoch, it keeps only its records of older epochs and fetches again from
+ * there.
  */
 export function cutOffset(
   leader: EpochEnd,

@@ -17,11 +17,12 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (!await log.flush()) return false;
     const { epochs, flusher, producers } = parts;
     await flusher.idle();
-    // The disk had no space for some files. The next start rebuilds them.
+    // The close is not clean if the flusher could not write all auxiliary files, for example on a full disk. The next
+    // start rebuilds them.
     if (flusher.isBehind) return false;
     await flusher.syncDirectories();
     const { active, directory, context, logEndOffset, topicId } = log;
-    // The id of a new log may not be written yet.
+    // Writes the topic id if its file is missing, which can happen for a new log.
     if (topicId !== null && !context.disk.exists(join(directory, PARTITION_METADATA))) {
       await log.saveTopicId(topicId);
     }

@@ -1,6 +1,6 @@
 /** The part of a topic's configuration that the log layer needs. Fields use Kafka's names, with the unit at the end. */
 
-/** The configuration of one partition's log. The broker makes it from the topic's and the broker's configs. */
+/** The configuration of one partition's log. The broker derives it from the topic configs and the broker configs. */
 export interface LogConfig {
   /** `segment.bytes`: a segment is rolled before it would grow beyond this. */
   readonly segmentBytes: number;
@@ -21,7 +21,10 @@ export interface LogConfig {
   readonly maxDecompressedMessageBytes: number;
   /** `max.decompressed.batch.bytes`: the most that a batch may take decompressed. */
   readonly maxDecompressedBatchBytes: number;
-  /** `flush.messages`: sync after this many records; with 1, acks wait for {@link PartitionLog.flushedTo}. */
+  /**
+   * `flush.messages`: the log is synced after this many records. If it is 1, acknowledgements wait for the sync
+   * ({@link PartitionLog.flushedTo}).
+   */
   readonly flushMessages: number;
   /** `flush.ms`: sync records that are older than this. */
   readonly flushMs: number;
@@ -47,24 +50,30 @@ export interface LogConfig {
   readonly retentionMs: number;
   /** `retention.bytes`: -1 keeps any amount. */
   readonly retentionBytes: number;
-  /** `retention.disk.percent`: how much of the disk all partitions of the topic may take here; null for no limit. */
+  /**
+   * `retention.disk.percent`: the percentage of the disk that the topic's partitions on this node may use together;
+   * null for no limit.
+   */
   readonly retentionDiskPercent: number | null;
   /**
-   * Set with `remote.storage.enable`, otherwise null. Closed segments are then copied to a store, and the retention
-   * settings above apply to the local disk.
+   * The tiered storage settings; null unless `remote.storage.enable` is set. With tiered storage, closed segments are
+   * copied to remote storage, and the other retention fields apply only to the local disk.
    */
   readonly tier: TierConfig | null;
-  /** `remote.log.delete.on.disable` without `remote.storage.enable`: the segments in the store are deleted. */
+  /**
+   * True if the segments in remote storage are to be deleted: `remote.log.delete.on.disable` is set and
+   * `remote.storage.enable` is off.
+   */
   readonly deletesStored: boolean;
   /** `file.delete.delay.ms`: how long a removed segment or log stays under its `.deleted` or `-delete` name. */
   readonly fileDeleteDelayMs: number;
 }
 
-/** When segments are copied to a store, and how long they stay there. */
+/** When segments are copied to remote storage, and how long they stay there. */
 export interface TierConfig {
   /** `retention.ms`: -1 keeps records for ever. */
   readonly retentionMs: number;
-  /** `retention.bytes`, of disk and store together: -1 keeps any amount. */
+  /** `retention.bytes`: the size limit for local and remote data together; -1 for no limit. */
   readonly retentionBytes: number;
   /** `remote.copy.lag.ms`: a closed segment is copied when its newest record reaches this age. */
   readonly copyLagMs: number;
@@ -74,7 +83,7 @@ export interface TierConfig {
   readonly isCopyDisabled?: boolean;
 }
 
-/** Larger than any duration, size or count: "no limit" for the fields above. */
+/** The value that means "no limit" for a duration, size or count in a log's configuration. */
 export const UNLIMITED = Number.MAX_SAFE_INTEGER;
 
 /** Kafka's defaults. */

@@ -31,7 +31,7 @@ export type LogEvent =
   }
   /** An auxiliary file was missing or corrupt, and was rebuilt from the batches. */
   | { readonly kind: "rebuilt"; readonly log: string; readonly message: string }
-  /** The timeout for a clean stop was reached: the next start recovers the rest. */
+  /** The shutdown timeout expired before all logs were flushed. The next start recovers the remaining logs. */
   | { readonly kind: "unflushed"; readonly log: string; readonly message: string }
   /** A pass of compaction over a log has ended. */
   | {
@@ -45,7 +45,7 @@ export type LogEvent =
   | { readonly kind: "uncleanable"; readonly log: string; readonly message: string }
   /** A log was moved to another data directory, but its old files are still there, or two logs have the same name. */
   | { readonly kind: "moved"; readonly log: string; readonly message: string }
-  /** The wall clock has jumped ahead, or the node was not in use. */
+  /** The wall clock jumped ahead by `byMs`, or the node did not run for that long. */
   | { readonly kind: "clock"; readonly log: ""; readonly byMs: number; readonly message: string }
   /** The disk returned different bytes than were written, or files are missing. */
   | { readonly kind: "damaged"; readonly log: string; readonly message: string }
@@ -56,11 +56,11 @@ export type LogEvent =
   /** The log cannot be used any more because the disk failed. */
   | { readonly kind: "offline"; readonly log: string; readonly message: string };
 
-/** The recent use of logs, for background work that depends on it. */
+/** Counters of log activity. Background tasks use them to decide when to run. */
 export interface LogActivity {
   /** Counts appends and reads. */
   operations: number;
-  /** Counts the bytes of rolled segments that are durable with their indexes. */
+  /** The total bytes of rolled segments that have been synced together with their indexes. */
   settledBytes: number;
 }
 
@@ -72,9 +72,9 @@ export interface LogContext {
   readonly pool: SegmentPool;
   readonly tailCache: TailCache;
   readonly activity: LogActivity;
-  /** Of the disk that the log is on. */
+  /** Measures the sync latency of the log's disk. */
   readonly latency: DiskLatency;
-  /** `producer.id.expiration.ms`, which may change. */
+  /** `producer.id.expiration.ms`; it can change at runtime. */
   producerIdExpirationMs: number;
   /** Receives events for the operator. */
   readonly report: (event: LogEvent) => void;
@@ -95,7 +95,7 @@ export interface LogContextOptions {
   readonly producerIdExpirationMs?: number;
 }
 
-/** Makes the context of logs that share a cache and a bound on open files. */
+/** Creates the context that the logs of a node share, including the tail cache and the limit on open files. */
 export function createLogContext(options: LogContextOptions): LogContext {
   const { clock, timers, random, disk } = options.platform;
   return {
@@ -115,9 +115,12 @@ export function createLogContext(options: LogContextOptions): LogContext {
   };
 }
 
-/** The open-file limit of a process on most machines, minus a share for its connections. */
+/**
+ * The default limit of open segment files. It fits into the usual open-file limit of a process and leaves room for
+ * connections.
+ */
 const DEFAULT_OPEN_FILES = 768;
-/** More would only hold memory. */
+/** Upper limit of cached file descriptors. A larger cache would only use more memory. */
 const MAX_OPEN_FILES = 65_536;
 
 /**

@@ -48,16 +48,19 @@ const kinds = Object.keys(checkpoints) as CheckpointKind[];
 
 /** The name of this work in metrics. */
 const CHECKPOINTS = "log: checkpoint files";
-/** A disk that has just failed may fail again. */
+/** How often the removal of the running marker is tried. A disk that has just failed may fail again. */
 const REMOVAL_ATTEMPTS = 5;
 
 export class LogDirectory {
   readonly path: string;
   /** The latency of the directory's disk. */
   readonly latency: DiskLatency;
-  /** The logs in the directory by the names of their directories. */
+  /** The open logs of this data directory, keyed by `topic-partition`. */
   readonly logs = new Map<string, PartitionLog>();
-  /** Logs in the directory that are not open yet, by name: their entries in the checkpoint files stay unchanged. */
+  /**
+   * The saved offsets of logs that are not open yet, by log name. They are written back to the checkpoint files
+   * unchanged.
+   */
   readonly unopened = new Map<string, SavedOffsets>();
   /**
    * Logs that are listed in the checkpoint files but whose directories are missing, with no sign that they were deleted
@@ -73,9 +76,9 @@ export class LogDirectory {
   /** The last content of each checkpoint, so that unchanged ones are not written again. */
   readonly #written = new Map<CheckpointKind, OffsetsByPartition>();
   readonly #writes = new Map(kinds.map((kind) => [kind, new SharedRuns(() => this.#writeCheckpoint(kind))]));
-  /** All logs that a checkpoint file may name. */
+  /** The names of all logs that may have an entry in a checkpoint file on disk. */
   readonly #named = new Set<string>();
-  /** New logs for which the checkpoint files may still have entries of earlier ones. */
+  /** New logs that reuse the name of an earlier log, whose entries may still be in the checkpoint files. */
   readonly #namesakes = new Set<PartitionLog>();
   readonly #endings = new SharedRuns(() => this.#endNamesakes());
 
@@ -87,8 +90,8 @@ export class LogDirectory {
   }
 
   /**
-   * When a process last wrote data about its logs here, in Unix milliseconds; null when none has, or when the disk
-   * fails.
+   * The latest modification time of the checkpoint and marker files, in Unix milliseconds. Null if there are no such
+   * files or the disk fails.
    */
   get lastUseMs(): number | null {
     const names = [
@@ -152,8 +155,8 @@ export class LogDirectory {
   }
 
   /**
-   * Yields the entries of a checkpoint file. Logs may be added and removed during the iteration. A log that replaces
-   * another log is yielded after it.
+   * Yields the entries for a checkpoint file. Logs may be added and removed during the iteration. If a log is replaced
+   * meanwhile, its replacement is yielded later.
    */
   *#offsets(kind: CheckpointKind): Generator<readonly [name: string, offset: number]> {
     const { offset } = checkpoints[kind];
@@ -175,9 +178,11 @@ export class LogDirectory {
   }
 
   /**
-   * Must be called before removing the directories of deleted logs. Otherwise the next start would find a high
-   * watermark without a directory, and count the log as lost. Throws DiskError, except on a full disk, where the
-   * removal should go ahead because it may free space.
+   * Rewrites the high watermark checkpoint without the deleted logs. Call it before removing their directories;
+   * otherwise the next start would report these logs as lost.
+   *
+   * Throws DiskError, except on a full disk. There it deletes the checkpoint file instead, so that the removal can free
+   * space.
    */
   async forgetRemoved(): Promise<void> {
     try {
@@ -201,7 +206,7 @@ export class LogDirectory {
     return true;
   }
 
-  /** Whether the entries in the checkpoint files may belong to an earlier log of the same name. */
+  /** Returns true if the checkpoint entries for `name` may belong to an earlier log with the same name. */
   isNamesake(name: string): boolean {
     return this.#disk.exists(join(join(this.path, name), NAMESAKE_MARKER));
   }
@@ -236,14 +241,15 @@ export class LogDirectory {
     const epoch = Number(/"brokerEpoch"\s*:\s*(\d{1,15})\b/.exec(content)?.[1] ?? -1);
     if (epoch >= 0) this.#handOver(epoch);
     this.#disk.remove(path);
-    // The removal must be durable, because the marker does not cover later appends.
+    // Syncs the removal of the marker. If the marker reappeared after a crash, the next start would skip recovery of
+    // later appends.
     await this.#disk.syncDirectory(this.path);
     return epoch;
   }
 
   /**
-   * The epoch of the broker that last used the directory and was killed. Null if unknown. Also null if the operating
-   * system has restarted since, because written data may then be missing.
+   * Returns the epoch of the previous broker process if it was killed, or null if that is unknown. Also returns null
+   * after a reboot of the machine, because unsynced data may then be lost.
    */
   killedEpoch(): number | null {
     const path = join(this.path, RUNNING_MARKER);
@@ -254,8 +260,8 @@ export class LogDirectory {
   }
 
   /**
-   * Records the epoch of the broker that now uses the directory, for the process that starts after a kill. The marker
-   * means nothing after a power cut, so it is written without a sync. Throws DiskError.
+   * Writes the running marker with the current broker epoch, which the next process reads if this one is killed. The
+   * file is not synced, because it is ignored after a reboot. Throws DiskError.
    */
   writeRunningMarker(brokerEpoch: number): void {
     const { bootId } = this.#disk;
@@ -272,14 +278,14 @@ export class LogDirectory {
   }
 
   /**
-   * Carries the previous epoch over in the running marker. If this process is killed before it gets its own epoch, it
-   * has lost none of the previous process's data, even after a reboot.
+   * Copies the epoch from the clean-shutdown marker to the running marker. If this process is killed before it gets its
+   * own epoch, the next start still knows that the data of the previous epoch is complete.
    */
   #handOver(epoch: number): void {
     try {
       this.writeRunningMarker(epoch);
     } catch (error) {
-      // A disk with no room for the marker must not prevent the start.
+      // Ignores disk errors, so that a full disk does not prevent the start.
       if (!(error instanceof DiskError)) throw error;
     }
   }

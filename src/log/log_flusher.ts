@@ -1,7 +1,7 @@
 /**
- * Syncs a log. Concurrent callers share one sync. Some files only make recovery faster: indexes, producer snapshots and
- * the leader epoch checkpoint. They are synced after the callers have their result, and only then does the recovery
- * point advance.
+ * Syncs a log to disk. Concurrent callers share one sync. Indexes, producer snapshots and the leader epoch checkpoint
+ * only speed up recovery, so callers do not wait for them. They are synced afterwards, and then the recovery point
+ * advances.
  */
 
 import { DiskError } from "../platform/disk.ts";
@@ -11,7 +11,7 @@ import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./files/fi
 import { join, parentOf } from "./files/paths.ts";
 import { isAboutRemoved, type Segment } from "./segments/segment.ts";
 
-/** The retry delay of a flusher that lacks disk space or open files, in milliseconds. */
+/** The delay before a flush is retried after a full disk or too many open files, in milliseconds. */
 const RETRY_MS = 1_000;
 
 /** The parts of a log that its flusher uses. */
@@ -21,7 +21,9 @@ export interface FlushableLog {
   readonly active: Segment;
   /** Takes the log offline. */
   fail(error: DiskError): void;
-  /** While it is not null, the state of producers may be incomplete. */
+  /**
+   * A description of the log's known damage, or null. While the log is damaged, its producer state may be incomplete.
+   */
   readonly damage: string | null;
   /** Saves the inventory. Throws DiskError. */
   saveInventory(): Promise<void>;
@@ -31,7 +33,7 @@ export interface FlushableLog {
 interface SealedSegment {
   readonly segment: Segment;
   readonly endOffset: number;
-  /** Null when the log was damaged. */
+  /** The encoded producer snapshot; null if the log was damaged when the segment was rolled. */
   readonly snapshot: Uint8Array | null;
 }
 
@@ -40,7 +42,7 @@ interface Waiter {
   readonly settle: (durable: boolean) => void;
 }
 
-/** The read-only view of a flusher, for all parts except the log itself. */
+/** A read-only view of a flusher. Only the log itself controls the flusher. */
 export type FlushState = Readonly<Pick<LogFlusher, "idle" | "lastFlushMs" | "unsavedSnapshot">>;
 
 export class LogFlusher {
@@ -50,7 +52,7 @@ export class LogFlusher {
   recoveryPoint: number;
   /** The closed segments below this offset are durable with their indexes and epochs. */
   settledOffset: number;
-  /** When it was last flushed, on the monotonic clock. */
+  /** The time of the log's last flush, on the monotonic clock. */
   lastFlushMs: number;
 
   readonly #context: LogContext;
@@ -64,7 +66,7 @@ export class LogFlusher {
   #isResting = false;
   /** Counts truncations. */
   #generation = 0;
-  /** Directories whose new names are not durable yet. */
+  /** The directories that need a sync because files were created in them. */
   readonly #unsyncedDirectories = new Set<string>();
 
   constructor(
@@ -81,7 +83,10 @@ export class LogFlusher {
     this.lastFlushMs = context.clock.monotonicMs();
   }
 
-  /** Notes that a file was created in the log's directory, and perhaps the directory itself. */
+  /**
+   * Schedules a sync of the log's directory because a file was created in it. With `newDirectory`, also schedules a
+   * sync of the parent directory.
+   */
   onFileCreated(options: { readonly newDirectory: boolean }): void {
     this.#unsyncedDirectories.add(this.#log.directory);
     if (options.newDirectory) this.#unsyncedDirectories.add(parentOf(this.#log.directory));
@@ -108,12 +113,15 @@ export class LogFlusher {
     return this.#sealed.length > 0;
   }
 
-  /** Resolves when all running work is done, also in the background. */
+  /** Resolves when no flush is running, including background flushes. */
   async idle(): Promise<void> {
     while (this.#running !== null) await this.#running;
   }
 
-  /** Records after `endOffset`, where the log ends now, are no longer durable. */
+  /**
+   * Called after the log was truncated to `endOffset`. Lowers the flushed offsets, and resolves waits for higher
+   * offsets with false.
+   */
   onTruncated(endOffset: number): void {
     this.#generation++;
     this.flushedOffset = Math.min(this.flushedOffset, endOffset);
@@ -136,9 +144,9 @@ export class LogFlusher {
   }
 
   /**
-   * Ends all waits, because the log is closed or offline. The recovery point does not advance, because the current
-   * flush has not yet saved its auxiliary files. The next recovery then finds their data, such as aborted transactions,
-   * in the log.
+   * Stops flushing because the log is closed or offline, and resolves all waits with false. The recovery point no
+   * longer advances, because auxiliary files may be unsaved. The next recovery rebuilds their content, such as aborted
+   * transactions, from the batches.
    */
   stop(): void {
     this.#isStopped = true;
@@ -165,7 +173,9 @@ export class LogFlusher {
     });
   }
 
-  /** The records are in their file and reads continue, so the remaining work can wait. */
+  /**
+   * Retries the flush after a delay. Waiting is harmless, because the records are already in the file and can be read.
+   */
   #rest(): void {
     this.#isResting = true;
     this.#context.timers.after(RETRY_MS, () => this.#kick());
@@ -174,7 +184,7 @@ export class LogFlusher {
   async #run(): Promise<void> {
     let isSynced = false;
     try {
-      // Waits a moment, so that all callers in this event loop turn share one sync.
+      // Waits for one microtask, so that other callers in the same synchronous run can share this sync.
       await Promise.resolve();
       if (this.#isStopped) return;
       const generation = this.#generation;
@@ -190,10 +200,10 @@ export class LogFlusher {
       await this.#saveCompanions(sealed);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // Ignores errors about files that were removed during this round. The next round does not include them.
+      // Ignores errors about files that were removed during this flush. The next flush does not include those files.
       if (isAboutRemoved(error)) return;
-      // A failed sync may have dropped records, so it cannot be retried. A sync that could not open its file never
-      // began, so a retry is safe.
+      // Retries only if that is safe: after a temporary error following a successful sync, or if a file could not be
+      // opened. A sync that failed may have dropped records, so it takes the log offline.
       if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
@@ -227,7 +237,10 @@ export class LogFlusher {
     this.#settle((waiter) => waiter.offset <= this.flushedOffset, true);
   }
 
-  /** The producer state at the end of a closed segment, while its snapshot is not yet written; otherwise null. */
+  /**
+   * Returns the not yet saved producer snapshot of the closed segment that ends at `endOffset`, or null if there is
+   * none.
+   */
   unsavedSnapshot(endOffset: number): Uint8Array | null {
     return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot ?? null;
   }
@@ -258,7 +271,8 @@ export class LogFlusher {
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
       this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
-      // Saves the inventory first. At startup, an inventory that is behind the recovery point counts as stale.
+      // Saves the inventory (the list of closed segments) before the recovery point advances. Startup ignores an
+      // inventory that is behind the recovery point.
       if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.saveInventory();
       if (this.#isStopped) return;
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));

@@ -33,7 +33,7 @@ export interface LogManagerOptions extends LogContextOptions, StartupOptions, Up
   readonly directories: readonly string[];
   /** The directories that are missing now: they are not created, and count as failed. */
   readonly missing?: ReadonlySet<string>;
-  /** Whether a directory is to take no new logs (KIP-1066); none by default. */
+  /** Returns true for a cordoned directory, which takes no new logs (KIP-1066). By default no directory is cordoned. */
   readonly isCordoned?: (directory: string) => boolean;
 }
 
@@ -50,11 +50,17 @@ export interface RetentionSettings {
   readonly diskPercent?: () => number | null;
 }
 
-/** The interval for checking the disk limits, because a disk may fill within `log.retention.check.interval.ms`. */
+/**
+ * The interval of the check of the disk percentage limits. It is short, because a disk can fill up within
+ * `log.retention.check.interval.ms`.
+ */
 const SHARE_INTERVAL_MS = 5000;
-/** How often the scrubber is asked whether segments are due, in milliseconds. */
+/** How often the scrubber checks for segments that are due for verification, in milliseconds. */
 const SCRUB_CHECK_INTERVAL_MS = 1000;
-/** Limits the number of directory choices kept for partitions that are never created. */
+/**
+ * The maximum number of preferred directories that are remembered. The limit is needed because their partitions may
+ * never be created.
+ */
 const MAX_PREFERRED = 100_000;
 
 export class LogManager {
@@ -62,17 +68,20 @@ export class LogManager {
   readonly directories: readonly LogDirectory[];
   readonly retention: RetentionRunner;
   readonly compaction: CompactionRunner;
-  /** Copies that are to take the place of logs in other directories. */
+  /** The future replicas: copies of logs that are being moved to another data directory. */
   readonly futures: FutureLogs;
-  /** Logs that are here and not open yet. */
+  /** Logs that exist on disk but are not open yet, because they still need recovery. */
   readonly unchecked: UncheckedLogs;
   readonly #options: LogManagerOptions;
   readonly #scheduler: LogScheduler;
   readonly #logs: OpenLogs;
-  /** One per directory, so that a hanging disk delays only its own logs. */
+  /**
+   * The queues that write the topic ids of new logs. There is one per directory, so that a hanging disk delays only its
+   * own logs.
+   */
   readonly #newTopicIds: ReadonlyMap<LogDirectory, NewTopicIds>;
   readonly #startup: LogStartup;
-  /** The directories that were chosen for logs before their creation, by the logs' names. */
+  /** The preferred directories of logs that do not exist yet, by log name. */
   readonly #preferred = new Map<string, LogDirectory>();
   #scrubbers: readonly Scrubber[] = [];
   #hasStarted = false;
@@ -125,17 +134,16 @@ export class LogManager {
   }
 
   /**
-   * The epoch of the last broker that used all these directories, provided that all data that it wrote is present;
-   * otherwise -1. The data is present if the broker closed the directories cleanly (KIP-966), or was killed while the
-   * operating system kept running.
+   * The epoch of the previous broker process, if all data that it wrote is still present; otherwise -1. The data is
+   * present after a clean shutdown (KIP-966), or after a kill without a reboot of the machine.
    */
   get previousBrokerEpoch(): number {
     return this.#startup.previousBrokerEpoch;
   }
 
   /**
-   * Records the epoch of the broker that uses the directories, for {@link previousBrokerEpoch} after a kill. For
-   * directories with unchecked logs this is delayed, because the next process must not treat them as complete.
+   * Saves the current broker epoch in each directory, so that {@link previousBrokerEpoch} is known after a kill. Skips
+   * directories whose logs still need recovery, because the next process must not treat them as complete.
    */
   noteBrokerEpoch(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
@@ -156,8 +164,8 @@ export class LogManager {
         directory.writeRunningMarker(brokerEpoch);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
-        // Only reports the error. Without the marker, the next process cannot prove that it has all data, but nothing
-        // else is lost.
+        // Only reports the error. The sole effect of a missing marker is that the next process cannot prove that it has
+        // all data.
         this.context.report({ kind: "offline", log: error.path, message: error.message });
       }
     }
@@ -186,7 +194,7 @@ export class LogManager {
     return this.#logs.named(partitionDirectoryName(topic, partition));
   }
 
-  /** The log whose directory has that name. */
+  /** Returns the open log with the name `topic-partition`. */
   named(name: string): PartitionLog | undefined {
     return this.#logs.named(name);
   }
@@ -228,8 +236,8 @@ export class LogManager {
       isRepairable: true,
     });
     this.#logs.adopt(log, directory, disk);
-    // During startup the end of a new log is not proven: an earlier directory may have been removed before any
-    // checkpoint listed it.
+    // A log created during startup may be a replacement for lost records: its earlier directory may have been removed
+    // before any checkpoint listed it. So its end offset is not trusted.
     log.integrity.isEndProven = this.#hasStarted;
     if (vanished !== undefined) {
       for (const each of this.directories) each.vanished.delete(name);
@@ -246,8 +254,8 @@ export class LogManager {
   }
 
   /**
-   * The directory that was chosen for a log, or else the one with the fewest logs. A cordoned directory is used only
-   * when there is no other. Throws DiskError when all have failed.
+   * Chooses the directory for a new log: the preferred one, or else the one with the fewest logs. Uses a cordoned
+   * directory only if there is no other. Throws DiskError if all directories have failed.
    */
   #directoryForNew(name: string): LogDirectory {
     const working = this.directories.filter((each) => !this.#logs.failed.has(each));
@@ -264,8 +272,8 @@ export class LogManager {
   }
 
   /**
-   * Called when every replica that the node had at its start has a log. Any remaining vanished directories belonged to
-   * no replica, and are forgotten.
+   * Called once all replicas that the node had at startup have a log. Forgets the remaining checkpoint entries without
+   * a directory, because they belong to no replica.
    */
   onStarted(): void {
     this.#hasStarted = true;
@@ -278,13 +286,16 @@ export class LogManager {
       !this.#logs.failed.has(this.#logs.directoryOf(log));
   }
 
-  /** Opens an offline log again; null when it was deleted meanwhile. Throws DiskError; then it stays offline. */
+  /**
+   * Reopens an offline log. Returns null if the log was deleted meanwhile. Throws DiskError, in which case the log
+   * stays offline.
+   */
   reopen(log: PartitionLog): Promise<PartitionLog | null> {
     this.futures.drop(log.name);
     return this.#logs.reopen(log);
   }
 
-  /** Chooses the directory for the log of a partition that is not here yet (KIP-113). */
+  /** Sets the preferred directory for a partition whose log does not exist on this node yet (KIP-113). */
   prefer(topic: string, partition: number, directory: LogDirectory): void {
     if (this.#preferred.size < MAX_PREFERRED) {
       this.#preferred.set(partitionDirectoryName(topic, partition), directory);
@@ -304,8 +315,8 @@ export class LogManager {
   }
 
   /**
-   * Sets aside the log of a partition that the cluster does not know, in a directory that is never opened at startup.
-   * Returns its new path; null when there is no such log. Throws DiskError.
+   * Renames the directory of a partition that the cluster does not know to a `-stray` name, which startup never opens.
+   * Returns the new path, or null if there is no such log. Throws DiskError.
    */
   setAside(topic: string, partition: number): string | null {
     const log = this.get(topic, partition);

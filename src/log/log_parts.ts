@@ -1,4 +1,4 @@
-/** The components of a partition log, and its events for its owner. */
+/** The components of a partition log, and the callbacks through which the log notifies its owner. */
 
 import type { Uuid } from "../core/ids.ts";
 import type { DiskError } from "../platform/disk.ts";
@@ -40,10 +40,12 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
   readonly topicId: Uuid | null;
   readonly config: LogConfig;
   readonly recoveryPoint: number;
-  /** The directory, or files in it, may have been created without a sync. */
+  /**
+   * True if the directory or its files may have been created without a directory sync, so that a crash could lose them.
+   */
   readonly namesMayBeLost: boolean;
   /**
-   * Whether the files on disk match the log's state. If so, a close has nothing to write unless there was an append.
+   * True if the files on disk match the log's state. Closing the log then writes nothing, unless records were appended.
    */
   readonly clean: boolean;
   /** See {@link PartitionLog.isRepairable}. */
@@ -53,11 +55,11 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
   readonly holdings: Holdings | null;
 }
 
-/** The events of a log for its owner. */
+/** The callbacks through which a log notifies its owner. */
 export interface LogHooks {
   /**
-   * Called before the log is truncated. At that point its recovery point, its high watermark and perhaps its log start
-   * offset have already changed. Must resolve when these offsets are durable.
+   * Called before the log's files are truncated. The recovery point, high watermark and log start offset already have
+   * their new values. The promise must resolve only when these offsets are durable.
    */
   readonly onCut: () => Promise<void>;
   /** Called when a disk error hits this log. */

@@ -1,4 +1,4 @@
-/** Where a log begins and ends, and which of its records are replicated, decided and compacted. */
+/** The offsets of a log: start, end, high watermark, last stable offset and first dirty offset. */
 
 import type { LogOffsets } from "./log_parts.ts";
 import type { ProducerState } from "./producers/producer_state.ts";
@@ -8,7 +8,7 @@ export class LogState {
   logStartOffset: number;
   /** The offset of the next record. */
   logEndOffset: number;
-  /** Everything below was compacted (`cleaner-offset-checkpoint`). */
+  /** All records below this offset are compacted. It is saved in `cleaner-offset-checkpoint`. */
   firstDirtyOffset: number;
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   truncations = 0;
@@ -34,7 +34,10 @@ export class LogState {
     this.#highWatermark = Math.min(Math.max(offset, this.logStartOffset), this.logEndOffset);
   }
 
-  /** See {@link PartitionLog.lastStableOffset}. Offsets of an open transaction that are deleted do not count. */
+  /**
+   * See {@link PartitionLog.lastStableOffset}. It is never below the log start offset, even if an open transaction
+   * began in deleted records.
+   */
   get lastStableOffset(): number {
     this.#producers.onHighWatermark(this.#highWatermark);
     const firstUnstable = this.#producers.firstUnstableOffset;

@@ -21,7 +21,7 @@ interface CutPoint {
   readonly nextOffset: number | null;
 }
 
-/** The truncations of one log, one at a time. */
+/** Runs the truncations of one log, one at a time. */
 export class LogTruncation {
   readonly #log: PartitionLog;
   readonly #parts: LogParts;
@@ -69,7 +69,7 @@ export class LogTruncation {
     return this.#run(rebuildState(this.#log, this.#parts));
   }
 
-  /** Runs the part of a compaction that a truncation must wait for. */
+  /** Runs `task`, the segment swap of a compaction, and makes truncations wait until it ends. */
   async holdOff<T>(task: () => Promise<T>): Promise<T> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#swapUnderWay = promise;
@@ -121,12 +121,13 @@ export class LogTruncation {
       return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
-    // The truncation removes the batch that contains the log start offset. The log then becomes empty at that offset,
-    // so that offsets are not reused.
+    // If the truncation removes the batch that contains the log start offset, restarts the log empty at that offset.
+    // This prevents the reuse of lower offsets.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
-    // The records up to the cut are still part of the log, although this replica lacks some of them.
+    // Checks whether damaged records lie below the truncation offset. Those records still belong to the log, so its
+    // expected end stays at `offset`.
     const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
-    // From now on its indexes stay in memory.
+    // Unseals the segment, which becomes the active one. Its indexes now stay in memory.
     segment.sealed = false;
     segment.useIndexes(indexes);
     yield this.#begin(endOffset, { expectedEnd: lacksRecords ? offset : 0 });
@@ -142,7 +143,9 @@ export class LogTruncation {
     yield* this.#endAt(endOffset);
   }
 
-  /** Removes everything except the producer state before `offset`. Throws DiskError. */
+  /**
+   * Empties the log and restarts it at `offset`. Keeps the producer state from before that offset. Throws DiskError.
+   */
   #emptyAt(offset: number): Steps<void> {
     return this.#startAt(offset, this.#parts.producers.encodeBefore(offset));
   }
@@ -151,11 +154,13 @@ export class LogTruncation {
   *#startAt(offset: number, producers: Uint8Array): Steps<void> {
     const log = this.#log;
     const { segments, flusher } = this.#parts;
-    // Writes the producer snapshot first, because no later recovery could reconstruct the earlier producers.
+    // Writes the producer snapshot first, because recovery cannot rebuild the producer state once the segments are
+    // gone.
     if (producers.length > 0) {
       yield log.context.disk.writeFileAtomic(offsetPath(log.directory, offset, SNAPSHOT_SUFFIX), producers);
     }
-    // Saves the log start offset first. If this operation then crashes, recovery still ends at the same offset.
+    // Saves the new log start offset before removing segments. After a crash in the middle, recovery then restarts the
+    // log at the same offset.
     yield this.#begin(Math.min(offset, segments.first.baseOffset), { logStartOffset: offset });
     segments.remove(segments.list.toReversed(), log.config.fileDeleteDelayMs);
     const snapshots = snapshotsIn(log.context, log.directory);
@@ -168,8 +173,8 @@ export class LogTruncation {
   }
 
   /**
-   * Removes all in-memory state for offsets from `endOffset` on, and sets the log start offset if one is given.
-   * Resolves once a crash recovery would produce the truncated log.
+   * Drops all in-memory state from `endOffset` on, sets the log start offset if one is given, and saves the
+   * checkpoints. Resolves when recovery after a crash would produce the truncated log.
    */
   async #begin(
     endOffset: number,
@@ -186,7 +191,7 @@ export class LogTruncation {
     state.highWatermark = Math.min(state.highWatermark, endOffset);
     state.firstDirtyOffset = Math.min(state.firstDirtyOffset, endOffset);
     this.#log.integrity.onTruncated(endOffset, expectedEnd);
-    // Waits for the flusher, because a round that began earlier may still write data that belongs to the truncated
+    // Waits for the flusher, because a flush that began earlier may still write files that describe the truncated
     // records.
     await flusher.idle();
     await this.#onCut();
@@ -216,7 +221,10 @@ export class LogTruncation {
   }
 }
 
-/** The end of the last batch of `segment` that lies wholly below `offset`; null where batches are damaged. */
+/**
+ * Finds the end of the last batch in `segment` that lies entirely below `offset`. Returns null if the batches are
+ * damaged.
+ */
 function* findCut(
   segment: Segment,
   { from, offset, endOffset }: { readonly from: number; readonly offset: number; readonly endOffset: number },
@@ -231,7 +239,8 @@ function* findCut(
       return true;
     },
   });
-  // The batch that the index entry points to must remain. If it does not, its header is damaged.
+  // If the scan began at an index entry, at least its first batch must lie below `offset`. Otherwise the header of that
+  // batch is damaged.
   const isSound = result.fault === null && (nextOffset !== null || from === 0);
   return isSound ? { position: result.end, nextOffset } : null;
 }

@@ -63,16 +63,16 @@ export class PartitionLog {
    */
   readsPastGaps = false;
   /**
-   * With remote storage: the offset up to which segments are copied to the store, so that retention may remove them
-   * locally.
+   * With tiered storage: the offset up to which segments are copied to remote storage. Retention may delete the local
+   * segments below it.
    */
   copiedTo = 0;
   /**
-   * If set, retention calls this function instead of {@link expireTo}. The function first checks that the store still
-   * has the copies.
+   * If set, retention calls this function instead of {@link expireTo}. Before it deletes local segments, it checks that
+   * remote storage still has them.
    */
   giveUpCopied: ((offset: number) => void) | null = null;
-  /** Segments end at this size even when `segment.bytes` allows more. */
+  /** An additional size limit for segments. It applies if it is lower than `segment.bytes`. */
   segmentBytesLimit = Infinity;
   readonly #parts: LogParts;
   readonly #state: LogState;
@@ -138,7 +138,7 @@ export class PartitionLog {
   get logEndOffset(): number {
     return this.#state.logEndOffset;
   }
-  /** Everything below was compacted (`cleaner-offset-checkpoint`). */
+  /** All records below this offset are compacted. It is saved in `cleaner-offset-checkpoint`. */
   get firstDirtyOffset(): number {
     return this.#state.firstDirtyOffset;
   }
@@ -161,7 +161,7 @@ export class PartitionLog {
     this.#config = config;
     this.#appender.useConfig(config);
   }
-  /** The segment that is written. */
+  /** The active segment, which receives the appends. */
   get active(): Segment {
     return this.#parts.segments.active;
   }
@@ -201,7 +201,7 @@ export class PartitionLog {
   get recoveryPoint(): number {
     return this.#parts.flusher.recoveryPoint;
   }
-  /** Everything below survives a crash. */
+  /** All records below this offset survive a crash. */
   get flushedOffset(): number {
     return this.#parts.flusher.flushedOffset;
   }
@@ -222,8 +222,8 @@ export class PartitionLog {
   }
 
   /**
-   * Starts the verification of a client's transactional batch with its coordinator, and returns the state that
-   * {@link append} needs afterwards. Returns null if the transaction is already open here.
+   * Starts verifying a client's transaction with its coordinator, and returns the guard to pass to {@link append}.
+   * Returns null if the transaction is already open in this log.
    */
   startVerification(
     producerId: Long,
@@ -231,7 +231,7 @@ export class PartitionLog {
     options: VerificationOptions = {},
   ): VerificationGuard | null {
     const { producers } = this.#parts;
-    // This is the path for every batch of a transaction except the first.
+    // An open transaction needs no verification. This applies to every batch of a transaction except the first.
     if (producers.hasOngoingTxn(producerId, producerEpoch)) return null;
     const nowMs = this.context.clock.wallMs();
     return producers.startVerification(producerId, producerEpoch, { ...options, nowMs });
@@ -292,7 +292,8 @@ export class PartitionLog {
   }
 
   /**
-   * Like {@link fail}, but for an error of another log on the same disk. That error is reported only once for all logs.
+   * Takes the log offline like {@link fail}, but without reporting the error. Used when another log on the same disk
+   * has failed, so that the error is reported only once.
    */
   takeOffline(error: DiskError): void {
     if (this.#offline !== null || this.#closed) return;
@@ -330,7 +331,7 @@ export class PartitionLog {
     this.#hooks.onDamaged();
   }
 
-  /** Notes that the records at these offsets are given up. They are reported until an operator accepts the loss. */
+  /** Records that the offsets in `range` are permanently lost. The loss is reported until an operator accepts it. */
   noteLost(range: OffsetRange): void {
     const { isLossAccepted } = this.integrity;
     this.integrity.add({ from: range.from, to: range.to, kind: isLossAccepted ? "accepted" : "lost" });
@@ -340,8 +341,9 @@ export class PartitionLog {
   }
 
   /**
-   * Advances the log end offset; a repair fills in the skipped offsets later. `epochs` come from a log that has these
-   * offsets. Nothing may be appended until the promise resolves. Throws DiskError.
+   * Advances the log end offset to `offset`, and marks the skipped range as missing so that a repair fills it later.
+   * `epochs` are the leader epochs of a replica that has this range. Nothing may be appended until the promise
+   * resolves. Throws DiskError.
    */
   async skipTo(offset: number, epochs: readonly EpochEntry[]): Promise<void> {
     const state = this.#state;
@@ -349,7 +351,7 @@ export class PartitionLog {
     if (range.from >= offset || this.isBusy) return;
     this.integrity.add(range);
     try {
-      // A crash must not leave the gap unrecorded.
+      // Saves the missing range before creating the gap, so that a crash cannot leave an unrecorded gap.
       await this.saveInventory();
       if (this.isBusy) return;
       state.logEndOffset = offset;
@@ -374,12 +376,15 @@ export class PartitionLog {
     this.#parts.epochs.correct(batches);
   }
 
-  /** Forgets which leader epochs wrote the records below `offset`, because the batches there contradict them. */
+  /** Drops the cached leader epochs below `offset`, because they contradict the epochs in the batches. */
   forgetEpochsBefore(offset: number): void {
     this.#parts.epochs.truncateFromStart(offset);
   }
 
-  /** Finishes a repair after which all ranges are readable. Nothing may be appended until the promise resolves. */
+  /**
+   * Rebuilds the producer state after a repair has made all offsets readable. Nothing may be appended until the promise
+   * resolves.
+   */
   finishRepair(): Promise<void> {
     return this.#truncation.rebuildState();
   }
@@ -415,15 +420,14 @@ export class PartitionLog {
     return true;
   }
 
-  /** Notes that this node leads from now on: the epoch begins where the log ends. */
+  /** Records that this node is now the leader in `epoch`. The epoch starts at the log end offset. */
   beginEpoch(epoch: number): void {
     const { epochs } = this.#parts;
     if (epoch > epochs.latestEpoch) epochs.assign(epoch, this.logEndOffset);
   }
 
   /**
-   * Replaces `log` with this complete copy of it. The copy takes over the log's name and all state that is not stored
-   * in the batches.
+   * Makes this log, a complete copy of `log`, its replacement. Takes over all state that is not stored in the batches.
    */
   succeed(log: PartitionLog): void {
     assert(this.logEndOffset === log.logEndOffset, "a log succeeds another when it has everything");
@@ -440,7 +444,10 @@ export class PartitionLog {
     this.takePlaceOf(log);
   }
 
-  /** Takes over the configuration, the owner and the reported losses of an earlier log of the same partition. */
+  /**
+   * Takes over the configuration, the callbacks and the lost offset ranges from `log`, an earlier log of the same
+   * partition.
+   */
   takePlaceOf(log: PartitionLog): void {
     this.config = log.config;
     for (const range of log.integrity.within({ from: 0, to: Infinity }, "lost", "accepted")) {
@@ -459,14 +466,14 @@ export class PartitionLog {
   }
 
   /**
-   * Removes everything and restarts the log at `offset`. A follower needs this when the leader has already deleted the
-   * follower's next offset. `producers` is a snapshot of the earlier producers, or empty if there are none.
+   * Removes all records and restarts the log at `offset`. A follower needs this when the leader has already deleted the
+   * follower's next offset. `producers` is a snapshot of the producer state before `offset`, or empty if there is none.
    */
   truncateFullyAndStartAt(offset: number, producers: Uint8Array = new Uint8Array(0)): Promise<void> {
     return this.#truncation.truncateFullyAndStartAt(offset, producers);
   }
 
-  /** Runs the part of a compaction that a truncation must wait for. */
+  /** Runs `task`, the segment swap of a compaction, and makes truncations wait until it ends. */
   holdOffCuts<T>(task: () => Promise<T>): Promise<T> {
     return this.#truncation.holdOff(task);
   }
@@ -492,7 +499,7 @@ export class PartitionLog {
     if (offset <= this.logStartOffset) return;
     let end = offset;
     try {
-      // The active segment cannot be removed while it is written.
+      // Rolls the active segment if it has expired too, because only closed segments can be removed.
       if (offset > this.active.baseOffset) this.roll();
     } catch (error) {
       refuseFailure(this, error);
@@ -527,8 +534,8 @@ export class PartitionLog {
 
   /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
-    // Yields first, because the runner starts to measure time only after the first yield. Removing a few segments
-    // already takes a whole turn.
+    // Yields before the first removal, because the step runner measures time only after the first yield. Removing just
+    // a few segments can use up a whole time slice.
     yield;
     try {
       for (const _ of this.#parts.segments.removeBefore(() => this.logStartOffset, deleteDelayMs)) {
@@ -543,7 +550,7 @@ export class PartitionLog {
 
   /** Writes the id of the topic beside the log; resolves when it is durable. Throws DiskError. */
   async saveTopicId(topicId: Uuid): Promise<void> {
-    // Two writes at once would use the same temporary file.
+    // Waits for a running write of the same id, because two concurrent writes would use the same temporary file.
     if (this.#savingTopicId !== null && topicId === this.#topicId) return await this.#savingTopicId;
     this.#topicId = topicId;
     const path = join(this.directory, PARTITION_METADATA);
@@ -556,7 +563,7 @@ export class PartitionLog {
    * failed.
    */
   async close(): Promise<boolean> {
-    // During a truncation the log may have no segment at all.
+    // Waits for a running truncation, because the log may have no segment during it.
     await this.#truncation.completed;
     const isClean = this.#offline === null && await closeCleanly(this, this.#parts);
     this.abandon();

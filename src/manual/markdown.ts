@@ -40,7 +40,7 @@ function blocksOf(lines: readonly string[]): Block[] {
 interface Found {
   /** Null for an empty line. */
   readonly block: Block | null;
-  /** The line after the block. */
+  /** The index of the first line after the block. */
   readonly end: number;
 }
 
@@ -74,7 +74,7 @@ function blockAt(lines: readonly string[], start: number): Found {
   return { block: { kind: "paragraph", text: spansOf(part.join(" ")) }, end };
 }
 
-/** The content of an item is indented as far as the item's first word. */
+/** Splits the lines of a list into items. An item's further lines are indented as far as its first word. */
 function itemsOf(lines: readonly string[]): Block[][] {
   const items: string[][] = [];
   let indent = 0;

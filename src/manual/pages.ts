@@ -12,7 +12,10 @@ export interface ManualPage {
   load(): Promise<{ readonly default: string }>;
 }
 
-/** First the pages for developers, then the others in the order in which an operator needs them. */
+/**
+ * All pages of the manual. The pages for developers come first, then those for operators in the order in which they are
+ * needed.
+ */
 export const manualPages: readonly ManualPage[] = [
   {
     name: "clients",

@@ -1,4 +1,4 @@
-/** The difference between an image and the one before it, so that readers need to look only at what changed. */
+/** The difference between two consecutive metadata images, so that listeners need to process only what changed. */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
 import type { ConfigResource, TopicImage } from "./image.ts";

@@ -1,4 +1,4 @@
-/** The content of DescribeUserScramCredentials (KIP-554), the same from brokers and controllers. */
+/** Builds the response to DescribeUserScramCredentials (KIP-554). Brokers and controllers share this code. */
 
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type {
@@ -7,7 +7,7 @@ import type {
 } from "../protocol/messages/50_describe_user_scram_credentials.ts";
 import type { MetadataImage } from "./image.ts";
 
-/** All users when none are named. */
+/** Describes the SCRAM credentials of the requested users, or of all users if the request names none. */
 export function describeScram(
   { scramCredentials }: MetadataImage,
   { users }: DescribeUserScramCredentialsRequest,

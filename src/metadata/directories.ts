@@ -11,12 +11,18 @@ export const LOST_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAg" as Uuid;
 /** `DirectoryId.MIGRATING`: the broker has not reported the directory yet. */
 const MIGRATING_DIRECTORY = ZERO_UUID;
 
-/** Whether a directory of a broker is online, as far as is known. A broker of an old version names no directories. */
+/**
+ * Returns true unless `directory` is known to be offline on `broker`. A broker of an old version reports no
+ * directories, so its directories count as online.
+ */
 export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean {
   return isDirectoryIn(broker.logDirs, directory);
 }
 
-/** Whether a directory can be one of `logDirs`. A broker of an old version reports no `logDirs`. */
+/**
+ * Returns true if `directory` is in `logDirs`, or if that cannot be known. It is unknown if the directory is unassigned
+ * or migrating, or if an old broker reports no `logDirs`.
+ */
 export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false;
   return logDirs.length === 0 || directory === UNASSIGNED_DIRECTORY || directory === MIGRATING_DIRECTORY ||
@@ -24,8 +30,8 @@ export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolea
 }
 
 /**
- * The directory for a new replica. If the broker has only one directory, returns it. Otherwise returns "unassigned", so
- * that the broker chooses.
+ * Returns the directory for a new replica on `broker`. If the broker has exactly one usable directory, returns that
+ * one. Otherwise returns a placeholder id, so that the broker chooses.
  */
 export function directoryFor(broker: BrokerImage | undefined): Uuid {
   const usable = broker?.logDirs.filter((id) => !broker.cordonedLogDirs.includes(id)) ?? [];

@@ -18,7 +18,7 @@ const STREAMS_VERSION = "streams.version";
 
 /** The `metadata.version` levels that this program distinguishes: "<release>-IV<n>". */
 export const MetadataVersion = {
-  /** The oldest that Kafka 4 reads. */
+  /** The oldest level that Kafka 4 supports. */
   V3_3_IV3: 7,
   /** KIP-866: RegisterBrokerRecord gains isMigratingZkBroker. */
   V3_4_IV0: 8,
@@ -46,7 +46,7 @@ export const MetadataVersion = {
   V4_4_IV2: 33,
 } as const;
 
-/** The level that a new cluster starts with, and the highest one understood. */
+/** The highest supported `metadata.version`, which is also the level that a new cluster starts with. */
 export const LATEST_METADATA_VERSION: number = MetadataVersion.V4_4_IV2;
 
 /** The levels that this program supports, by feature. */
@@ -61,12 +61,14 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
 ]);
 
 /**
- * Features that are hidden from clients because they are not served yet. Nodes still accept them, so that they can take
- * over Kafka's data directories.
+ * Features that Sluice does not implement yet and hides from clients. Nodes still accept them in the metadata, so that
+ * they can start from Kafka's data directories.
  */
 export const UNSERVED_FEATURES: ReadonlySet<string> = new Set([STREAMS_VERSION]);
 
-/** The levels that a new cluster starts with, as Kafka 4.4's format step writes them, in its order. */
+/**
+ * The feature levels of a new cluster. The values and their order match what Kafka 4.4 writes when it formats storage.
+ */
 export const BOOTSTRAP_FEATURES: readonly (readonly [name: string, level: number])[] = [
   [METADATA_VERSION, LATEST_METADATA_VERSION],
   [ELIGIBLE_LEADER_REPLICAS_VERSION, 1],
@@ -76,10 +78,13 @@ export const BOOTSTRAP_FEATURES: readonly (readonly [name: string, level: number
   [TRANSACTION_VERSION, 2],
 ];
 
-/** Levels whose introduction changed the format of the log; a downgrade must not cross one (KIP-778). */
+/**
+ * The `metadata.version` levels that changed the format of the metadata log. A downgrade must not cross any of them
+ * (KIP-778).
+ */
 const FORMAT_CHANGES: readonly number[] = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33];
 
-/** Whether a lower metadata.version would lose the content of records. */
+/** Returns true if downgrading `metadata.version` from `from` to `to` could lose metadata. */
 export function isLossyDowngrade(from: number, to: number): boolean {
   return FORMAT_CHANGES.some((level) => level > to && level <= from);
 }

@@ -1,7 +1,7 @@
 /**
- * The metadata up to an offset of the log, as immutable data: brokers and controllers read it without locks and keep
- * it as long as they like. The next image is made from this one through a delta (delta.ts), and shares all unchanged
- * parts with it.
+ * The cluster metadata at one offset of the metadata log. An image is immutable, so brokers and controllers can read
+ * and keep it without locks. A delta (delta.ts) creates the next image, which shares all unchanged parts with the
+ * previous one.
  */
 
 import { type LeaderEpoch, NO_EPOCH, NO_NODE, type NodeId, type Offset, type Uuid } from "../core/ids.ts";
@@ -44,9 +44,9 @@ export interface BrokerImage {
    */
   readonly fullLogDirs: readonly Uuid[];
   /**
-   * The epoch of an earlier process of this broker, if the current process has proved that it has all of that process's
-   * records. If the current process exits before it learns its own epoch, its successor presents the same earlier
-   * epoch. -1 if there is none, and after the broker is unfenced.
+   * The broker epoch of an earlier process whose records the current process has proved to hold completely. It is kept
+   * because the current process may exit before it learns its own epoch; the next process then presents this earlier
+   * epoch again. -1 if there is none, and after the broker is unfenced.
    */
   readonly inheritedEpoch: number;
   /**
@@ -76,20 +76,20 @@ export interface PartitionImage {
   readonly addingReplicas: readonly NodeId[];
   /** Eligible leader replicas: no longer in sync, but with all records up to the high watermark (KIP-966). */
   readonly elr: readonly NodeId[];
-  /** The last leader when no replica may lead (KIP-966). */
+  /** The last known leader, recorded when no replica is eligible to lead (KIP-966). */
   readonly lastKnownElr: readonly NodeId[];
-  /** -1 for none. */
+  /** The id of the leader; -1 if there is none. */
   readonly leader: NodeId;
   readonly leaderRecoveryState: LeaderRecoveryState;
   readonly leaderEpoch: LeaderEpoch;
-  /** Rises with every change of the partition. */
+  /** Increases with every change of the partition's metadata. */
   readonly partitionEpoch: number;
 }
 
 export interface TopicImage {
   readonly id: Uuid;
   readonly name: string;
-  /** By partition index, without gaps. */
+  /** The partitions, indexed by partition number. */
   readonly partitions: readonly PartitionImage[];
 }
 
@@ -110,7 +110,7 @@ export const ConfigResourceType = {
 export interface ConfigResource {
   /** One of {@link ConfigResourceType}. */
   readonly type: number;
-  /** The empty name of type BROKER is the default of all brokers. */
+  /** The resource's name. For the type BROKER, an empty name means the defaults for all brokers. */
   readonly name: string;
 }
 
@@ -128,12 +128,12 @@ export function parseConfigResourceKey(key: ConfigResourceKey): ConfigResource {
 
 /** One client quota entity, such as user "alice" with any client id, and its limits. */
 export interface ClientQuotaImage {
-  /** Sorted by type; a null name is the default entity of its type. */
+  /** The parts of the entity, sorted by type. A null name means the default entity of that type. */
   readonly entity: readonly { readonly entityType: string; readonly entityName: string | null }[];
   readonly limits: ReadonlyMap<string, number>;
 }
 
-/** The key of an entity, whose parts are sorted by type, in {@link MetadataImage.clientQuotas}. */
+/** Returns the key of `entity` in {@link MetadataImage.clientQuotas}. The entity's parts must be sorted by type. */
 export function quotaKey(entity: ClientQuotaImage["entity"]): string {
   return JSON.stringify(entity.map((part) => [part.entityType, part.entityName]));
 }
@@ -153,19 +153,19 @@ export interface MetadataImage {
   readonly timestampMs: number;
   /** Finalized feature levels (KIP-584). */
   readonly features: ReadonlyMap<string, number>;
-  /** By id, ascending. */
+  /** The registered brokers, in ascending order of id. */
   readonly brokers: ReadonlyMap<NodeId, BrokerImage>;
-  /** By id, ascending. */
+  /** The registered controllers, in ascending order of id. */
   readonly controllers: ReadonlyMap<NodeId, ControllerImage>;
   readonly topics: TopicsImage;
   /** The settings of each resource, by {@link configResourceKey}, without defaults. */
   readonly configs: PersistentMap<ConfigResourceKey, ReadonlyMap<string, string>>;
-  /** By {@link quotaKey}. */
+  /** The client quotas, keyed by {@link quotaKey}. */
   readonly clientQuotas: PersistentMap<string, ClientQuotaImage>;
   /** The first producer id that was never assigned. */
   readonly nextProducerId: number;
   readonly acls: PersistentMap<Uuid, AccessControlEntryRecord>;
-  /** By {@link scramKey}. */
+  /** The SCRAM credentials, keyed by {@link scramKey}. */
   readonly scramCredentials: PersistentMap<string, UserScramCredentialRecord>;
   readonly delegationTokens: PersistentMap<string, DelegationTokenRecord>;
 }

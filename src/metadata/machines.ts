@@ -22,8 +22,9 @@ export interface Neighbourhood {
 }
 
 /**
- * The highest replication factor of an internal topic on these brokers. Normally each broker can hold a replica. With
- * one broker per core, only each machine counts, because the brokers of one machine fail together.
+ * Returns the highest replication factor that an internal topic can have on `brokers`. Normally this is the number of
+ * brokers. If a machine runs one broker per core, it is the number of machines, because the brokers of one machine fail
+ * together.
  */
 export function replicaPlaces(brokers: readonly BrokerImage[], configs: Neighbourhood): number {
   if (configs["broker.cores"] === "1") return brokers.length;

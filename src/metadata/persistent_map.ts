@@ -6,12 +6,12 @@
 
 const BITS = 5;
 const MASK = 31;
-/** Beyond this shift the hash has no bits left, so colliding entries share one node. */
+/** The largest bit shift of the hash. Below this depth no hash bits are left, so colliding entries share one node. */
 const MAX_SHIFT = 30;
 
 type Key = string | number;
 
-/** Marks the nodes that an editor made itself and may change in place. */
+/** Identifies the editor that created a trie node. Only that editor may change the node in place. */
 type Owner = object | null;
 
 interface Entry<K, V> {
@@ -20,7 +20,10 @@ interface Entry<K, V> {
   readonly value: V;
 }
 
-/** Slots in the order of their bits in `bitmap`: entries or deeper nodes. */
+/**
+ * An inner node of the trie. It has one slot for each set bit of `bitmap`, in bit order. A slot holds an entry or a
+ * deeper node.
+ */
 class Branch<K, V> {
   readonly owner: Owner;
   bitmap: number;
@@ -33,7 +36,7 @@ class Branch<K, V> {
   }
 }
 
-/** Entries with equal hashes: only below the deepest branches. */
+/** A leaf node for entries whose keys have the same hash. It occurs only at the maximum depth. */
 class Collision<K, V> {
   readonly entries: readonly Entry<K, V>[];
 
@@ -64,7 +67,7 @@ export class PersistentMap<K extends Key, V> {
   readonly #root: Branch<K, V>;
   readonly size: number;
 
-  /** Only for this file: see {@link empty} and {@link edit}. */
+  /** The constructor is for use in this file only. Other code calls {@link empty} and {@link edit}. */
   constructor(root: Branch<K, V>, size: number) {
     this.#root = root;
     this.size = size;
@@ -119,7 +122,7 @@ export class PersistentMap<K extends Key, V> {
   }
 }
 
-/** Pending changes of a map. Reads see them. */
+/** Collects a series of changes to a map. Its `get` already sees these changes. */
 class MapEditor<K extends Key, V> {
   #built: PersistentMap<K, V>;
   #changed = false;
@@ -153,7 +156,7 @@ class MapEditor<K extends Key, V> {
     return this;
   }
 
-  /** The map with all changes so far. The editor can continue; the map does not change. */
+  /** Returns an immutable map with all changes so far. Further edits are allowed and do not affect that map. */
   build(): PersistentMap<K, V> {
     if (!this.#changed) return this.#built;
     this.#changed = false;

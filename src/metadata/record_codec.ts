@@ -10,7 +10,7 @@ import { inRange } from "../protocol/versions.ts";
 import { MetadataVersion } from "./features.ts";
 import * as records from "./records.ts";
 
-/** Every type of record in the metadata log, by the number that precedes its body (KIP-631). */
+/** All types of metadata records. `apiKey` is the type number that precedes a record's body in the log (KIP-631). */
 const recordTypes = {
   RegisterBrokerRecord: { apiKey: 0, message: records.registerBrokerRecord },
   UnregisterBrokerRecord: { apiKey: 1, message: records.unregisterBrokerRecord },
@@ -93,7 +93,7 @@ export function decodeMetadataRecord(value: Uint8Array | null): MetadataRecord {
   return { type: type.name, data } as MetadataRecord;
 }
 
-/** Byte fields are views of a reused buffer, so the image needs copies. */
+/** Replaces the byte fields of `data` with copies. They are views of a reused buffer, and the image keeps them. */
 function copyBytes(data: Record<string, unknown>): void {
   for (const [name, value] of Object.entries(data)) {
     if (value instanceof Uint8Array) data[name] = value.slice();
@@ -108,8 +108,8 @@ export function normalizeMetadataRecord(draft: MetadataRecordDraft, metadataVers
 }
 
 /**
- * The version of a record at a metadata.version: the newest that all nodes can read. Types that are not named here have
- * only version 0.
+ * Returns the version in which to write `record`: the newest that `metadataVersion` allows. Types that are not listed
+ * in this function have only version 0.
  */
 function recordVersion(record: MetadataRecordDraft, metadataVersion: number): number {
   switch (record.type) {

@@ -13,7 +13,7 @@ export function isRemoved(image: MetadataImage, id: number): boolean {
   return brokerConfigs(image, id).get(REMOVED) === "true";
 }
 
-/** The record that excludes a node. */
+/** Returns the metadata record that marks a node as removed. */
 export function keepOut(id: number): MetadataRecordDraft {
   return removal(id, "true");
 }

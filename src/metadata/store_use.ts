@@ -9,11 +9,11 @@ import type { MetadataRecordDraft } from "./record_codec.ts";
 const RESOURCE = -1;
 
 export interface StoreUse {
-  /** The cluster's history, oldest term first; see `store_terms.ts`. */
+  /** The ids of the cluster's remote storage terms (periods of its history), oldest first; see `store_terms.ts`. */
   readonly terms: readonly string[];
   /** The leader epoch of the controller that began the last term; -1 for none. */
   readonly controllerEpoch: number;
-  /** The brokers that have found the cluster's mark in their store. */
+  /** The brokers that have found this cluster's marker in their remote storage. */
   readonly brokers: readonly number[];
 }
 
@@ -25,7 +25,10 @@ const NAMES = {
 
 const parsed = new WeakMap<ReadonlyMap<string, string>, StoreUse>();
 
-/** Returns the same object until the values change. */
+/**
+ * Reads the remote storage metadata from `image`. The result is cached, so it is the same object until the values
+ * change.
+ */
 export function storeUseOf(image: MetadataImage): StoreUse {
   const configs = brokerConfigs(image, RESOURCE);
   let use = parsed.get(configs);
@@ -41,7 +44,7 @@ export function storeUseOf(image: MetadataImage): StoreUse {
   return use;
 }
 
-/** The records that set the given values. */
+/** Returns the ConfigRecords that store the fields of `use`. */
 export function storeUseRecords(use: Partial<StoreUse>): MetadataRecordDraft[] {
   const resource = { resourceType: ConfigResourceType.BROKER, resourceName: String(RESOURCE) };
   return Object.entries(use).map(([field, value]) => ({

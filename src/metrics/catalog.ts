@@ -23,10 +23,10 @@ import type {
 import type { Traffic } from "./traffic.ts";
 
 export interface Metric {
-  /** Ends with the unit, followed by `_total` for counters. */
+  /** The Prometheus name. It ends with the unit, followed by `_total` for counters. */
   readonly name: string;
   readonly type: "counter" | "gauge" | "histogram";
-  /** One sentence. */
+  /** The description of the metric, in one sentence. */
   readonly help: string;
   readonly labels: readonly string[];
   /** Kafka's MBean with the same or nearly the same information; null when Kafka has none. */
@@ -37,8 +37,8 @@ export interface Metric {
 export type LabelValues = string | readonly (string | number)[];
 
 /**
- * The values that a metric reads from a sample: one value with the labels of the sample, several lines with labels of
- * their own, or null for none.
+ * What a metric reads from a sample: a single value, several values that each have their own labels, or null if there
+ * is nothing to report.
  */
 export type Reading =
   | number
@@ -67,7 +67,7 @@ export const counter = maker("counter");
 export const gauge = maker("gauge");
 export const histogram = maker("histogram");
 
-/** Metrics of samples that all have these labels. */
+/** Gives `labels` to each of `metrics` that has no labels of its own. */
 export function labelled<Sample>(labels: readonly string[], metrics: Metrics<Sample>): Metrics<Sample> {
   return metrics.map((metric) => metric.labels.length > 0 ? metric : { ...metric, labels });
 }
@@ -78,7 +78,7 @@ const QUORUM_STATES = [
   ...["observer", "voted", "unattached", "resigned"],
 ];
 
-/** Lags are -1 when they are not known. */
+/** Returns null for an unknown lag (-1), so that the metric is omitted. */
 export const ifKnown = (lag: number) => lag >= 0 ? lag : null;
 
 /** The kinds of traffic, each with a metric for the broker, for each topic, and for each partition. */
@@ -127,7 +127,7 @@ const traffic = [
 
 export const trafficKinds = traffic.map(([kind]) => kind);
 
-/** The metrics for all kinds of traffic, for anything that has traffic. */
+/** Creates one counter per kind of traffic for `scope`, which is the broker, a topic or a partition. */
 function trafficMetrics<Sample>(
   scope: string,
   { of, labels, read }: {
@@ -394,7 +394,7 @@ export const gossipMetrics: Metrics<GossipSample> = [
   }),
 ];
 
-/** The metrics that every node reports, whether it is the active controller or not. */
+/** The metric that shows whether this node is the active controller. Every node reports it. */
 export const activeControllerMetrics: Metrics<{ readonly isActive: boolean }> = [
   gauge("sluice_controller_active", {
     help: "Whether this node is the active controller.",

@@ -1,6 +1,6 @@
 /**
- * The totals over all partitions of a node, added up while their samples are read in steps. A second pass over
- * thousands of partitions would block other work.
+ * The totals over all partitions of a node. They are summed while the partition samples are read, because a second pass
+ * over thousands of partitions would block other work.
  */
 
 import type { PartitionSample } from "./samples.ts";

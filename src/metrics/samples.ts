@@ -1,6 +1,6 @@
 /**
- * The measured values of a node: the metrics page and the live snapshot are made from them. Totals only grow while
- * the process runs. Long lists are iterators, so that they can be read in steps.
+ * The types of a node's measurements. The metrics page and the live snapshot are built from them. Counters never
+ * decrease while the process runs. Long lists are iterators, so that reading them can yield to the event loop.
  */
 
 import type { Metric, Metrics, Reading } from "./catalog.ts";
@@ -8,8 +8,8 @@ import type { PartitionTotals } from "./partition_totals.ts";
 import type { BrokerCounters, Traffic } from "./traffic.ts";
 
 /**
- * A histogram of durations. `counts[i]` counts durations of at most `boundsMs[i]`; the last count covers all longer
- * ones.
+ * A histogram of durations. `counts[i]` is the number of durations above the previous bound and at most `boundsMs[i]`.
+ * The last count covers all longer durations.
  */
 export interface HistogramSample {
   readonly boundsMs: ArrayLike<number>;
@@ -22,12 +22,12 @@ export type RequestPhase = "queue" | "local" | "remote" | "response_queue" | "se
 
 /** The request statistics of one API. */
 export interface ApiSample {
-  /** As Kafka names it, such as "Produce". */
+  /** Kafka's name of the API, such as "Produce". */
   readonly name: string;
   readonly requests: number;
   readonly requestBytes: number;
   readonly responseBytes: number;
-  /** From the last byte of a request to the last byte of its response. */
+  /** The time from the last byte of a request to the last byte of its response. */
   readonly total: HistogramSample;
   readonly phases: Readonly<Record<RequestPhase, HistogramSample>>;
   /** Error counts by name, such as "NOT_LEADER_OR_FOLLOWER"; each error in a response counts once. */
@@ -37,7 +37,7 @@ export interface ApiSample {
 export interface ConnectionSample {
   readonly open: number;
   readonly opened: number;
-  /** Refused for a limit. */
+  /** Connections that were rejected because of a connection limit. */
   readonly refused: number;
   /** Connections closed because their client sent invalid data. */
   readonly protocolErrors: number;
@@ -57,7 +57,7 @@ export interface NodeSample {
   readonly leftOutGroupPartitions: number;
 }
 
-/** The effect of a quota. */
+/** Throttling metrics of one quota: how often clients were throttled, and how many bytes were counted. */
 export interface ThrottleSample {
   /** How many times a client was throttled. */
   readonly heldBack: number;
@@ -77,7 +77,7 @@ export interface GossipSample {
   readonly members: Readonly<Record<"alive" | "suspect" | "dead" | "unheard", number>>;
 }
 
-/** A replica that this node has, with the values that totals and the dashboard need. */
+/** The measurements of one partition replica on this node. */
 export interface PartitionSample {
   readonly topic: string;
   readonly partition: number;
@@ -101,9 +101,9 @@ export interface PartitionSample {
   readonly traffic: Readonly<Traffic>;
   /** On the leader: how many records each follower is behind. */
   readonly followerLags: readonly { readonly brokerId: number; readonly lag: number }[];
-  /** Requests that wait for data. */
+  /** The number of fetch requests that wait for data. */
   readonly waitingFetches: number;
-  /** The log directory that it is in. */
+  /** The log directory that holds the replica. */
   readonly directory: string;
 }
 
@@ -111,22 +111,22 @@ export interface GroupPartitionSample {
   readonly topic: string;
   readonly partition: number;
   readonly committedOffset: number;
-  /** In records; -1 when the end of the partition is not known here. */
+  /** The group's lag in records; -1 if this node does not know the partition's end offset. */
   readonly lag: number;
-  /** In seconds; -1 when not known. */
+  /** The age of the oldest unconsumed record, in seconds; -1 if unknown. */
   readonly lagSeconds: number;
 }
 
-/** A group that is coordinated here. */
+/** The measurements of a group whose coordinator is this node. */
 export interface GroupSample {
   readonly groupId: string;
-  /** As Kafka names it. */
+  /** Kafka's name of the group's state. */
   readonly state: string;
   readonly members: number;
   readonly partitions: readonly GroupPartitionSample[];
 }
 
-/** A log directory, in bytes. */
+/** The disk usage and state of one log directory. Sizes are in bytes. */
 export interface DiskSample {
   readonly path: string;
   readonly totalBytes: number;
@@ -142,7 +142,7 @@ export interface DiskSample {
 export interface QuorumSample {
   /** leader, candidate, prospective, follower, observer, voted, unattached or resigned. */
   readonly state: string;
-  /** -1 when none is known. */
+  /** The id of the quorum's leader; -1 if none is known. */
   readonly leaderId: number;
   readonly epoch: number;
   readonly highWatermark: number;
@@ -152,7 +152,7 @@ export interface QuorumSample {
   readonly applyLagMs: number;
   readonly elections: number;
   readonly commitLatency: HistogramSample;
-  /** The other replicas, on the leader; empty elsewhere. */
+  /** The other replicas of the metadata log. The list is empty unless this node is the leader. */
   readonly replicas: readonly {
     readonly id: number;
     readonly isVoter: boolean;
@@ -161,7 +161,7 @@ export interface QuorumSample {
   }[];
 }
 
-/** The view of the active controller; null elsewhere. */
+/** Cluster-wide counts that only the active controller reports. */
 export interface ControllerSample {
   readonly activeBrokers: number;
   readonly fencedBrokers: number;
@@ -180,7 +180,7 @@ export interface ProcessSample {
   readonly heapTotalBytes: number;
   readonly externalBytes: number;
   readonly loopDelay: HistogramSample;
-  /** The longest recent turns of the event loop in milliseconds, by the name of the work. */
+  /** The longest recent time for which each kind of work blocked the event loop, in milliseconds. */
   readonly longestTurns: ReadonlyMap<string, number>;
 }
 
@@ -193,7 +193,8 @@ export interface HttpSample {
 }
 
 /**
- * All metrics of a node. Sums over all partitions come from the samples' totals, which the caller computes in slices.
+ * The source of all metrics of a node. The caller computes the sums over all partitions step by step, and passes them
+ * in as `totals`.
  */
 export interface MetricsSource {
   apis(): Iterable<ApiSample>;
@@ -201,20 +202,23 @@ export interface MetricsSource {
   /** The broker's counters; all zero on a node without a broker. */
   counters(): Readonly<BrokerCounters>;
   partitions(): Iterable<PartitionSample>;
-  /** The rows that read the samples of {@link partitions} and {@link groups}. */
+  /** The definitions of the metrics that are read from the samples of {@link partitions} and {@link groups}. */
   readonly rows: { readonly partition: Metrics<PartitionSample>; readonly group: Metrics<GroupSample> };
   /** The metrics of the broker as a whole, with their values. */
   broker(totals: PartitionTotals): Iterable<readonly [Metric, Reading]>;
-  /** Yields null now and then while the partitions of a large group are read. */
+  /**
+   * Yields a sample for each group. While it reads a large group, it also yields null, so that the caller can let other
+   * work run.
+   */
   groups(): Iterable<GroupSample | null>;
   disks(totals: PartitionTotals): readonly DiskSample[];
-  /** Null on a node that only sends requests to the quorum of other nodes. */
+  /** The state of the metadata quorum. Null on a node that only sends requests to a quorum on other nodes. */
   quorum(): QuorumSample | null;
-  /** Null where it is off. */
+  /** The gossip statistics; null if gossip is disabled. */
   gossip(): GossipSample | null;
   controller(): ControllerSample | null;
   process(): ProcessSample;
   http(): HttpSample;
-  /** By quota. */
+  /** The throttling statistics, keyed by the name of the quota. */
   throttles(): ReadonlyMap<string, ThrottleSample>;
 }

@@ -30,7 +30,10 @@ function formatOf(type: string, parameters: readonly string[]): MetricsFormat | 
 
 const ESCAPES: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\n": "\\n" };
 
-/** `{name="value",...}`; empty without labels. Made once for a thing that has many metrics. */
+/**
+ * Formats labels as `{name="value",...}`, or returns "" if there are none. Callers reuse the result for all metrics
+ * with the same labels.
+ */
 export function labelsText(names: readonly string[], values: LabelValues): string {
   if (names.length === 0) return "";
   const texts = [values].flat().map(String);
@@ -42,13 +45,13 @@ export function labelsText(names: readonly string[], values: LabelValues): strin
   return `{${pairs.join(",")}}`;
 }
 
-/** Collects lines. The caller takes them from time to time. */
+/** Builds the text of a metrics page. The caller collects the text in pieces with `take`. */
 export class MetricsText {
   readonly #format: MetricsFormat;
   #text = "";
   /** The prefix of the current metric's lines. */
   #name = "";
-  /** The names of its labels. */
+  /** The label names of the current metric. */
   #labels: readonly string[] = [];
 
   constructor(format: MetricsFormat) {
@@ -67,7 +70,7 @@ export class MetricsText {
     return text;
   }
 
-  /** Begins a metric; its lines follow. */
+  /** Writes the HELP and TYPE lines of `metric`, and makes it the current metric. */
   begin(metric: Metric): void {
     this.#name = metric.name;
     this.#labels = metric.labels;
@@ -91,7 +94,7 @@ export class MetricsText {
     this.#text += `${this.#name}${labels} ${value}\n`;
   }
 
-  /** The lines of a histogram whose bounds are in milliseconds, converted to seconds. */
+  /** Writes the lines of a histogram, and converts its milliseconds to seconds. */
   histogram(labels: string, { boundsMs, counts, sumMs }: HistogramSample): void {
     const name = this.#name;
     const open = labels === "" ? "{" : `${labels.slice(0, -1)},`;
@@ -113,7 +116,7 @@ export class MetricsText {
   }
 }
 
-/** Each page contains the same few lists of bounds hundreds of times. */
+/** A cache of formatted bucket bounds. A metrics page repeats the same few lists of bounds hundreds of times. */
 const knownBounds = new WeakMap<HistogramSample["boundsMs"], readonly string[]>();
 
 function boundTexts(boundsMs: HistogramSample["boundsMs"]): readonly string[] {

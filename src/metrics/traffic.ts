@@ -1,21 +1,24 @@
 /** Counters of the traffic of each partition and of the broker as a whole. */
 
-/** The incoming and outgoing traffic since this process took over the partition, or since it started. */
+/**
+ * Traffic counters of a partition or of the whole broker. They count from when this process took over the partition, or
+ * from its start.
+ */
 export class Traffic {
   bytesIn = 0;
   recordsIn = 0;
   /** Requested appends, including rejected ones. */
   produceRequests = 0;
   failedProduceRequests = 0;
-  /** To consumers. */
+  /** The bytes and records sent to consumers. */
   bytesOut = 0;
   recordsOut = 0;
   /** Reads by consumers that got a response, including rejected ones. */
   fetchRequests = 0;
   failedFetchRequests = 0;
-  /** From the leader. */
+  /** The bytes that this replica copied from the leader. */
   replicationBytesIn = 0;
-  /** To followers. */
+  /** The bytes sent to followers. */
   replicationBytesOut = 0;
 }
 
@@ -35,14 +38,14 @@ export class BrokerCounters {
   isrShrinks = 0;
   isrExpands = 0;
   failedIsrUpdates = 0;
-  /** Produce requests that wait for other replicas or for the disk now. */
+  /** The number of Produce requests that are waiting for replication or for a flush. */
   waitingProduces = 0;
   /**
    * The deployed stream programs that this broker runs or restarts, by name; true if the program is currently failing.
    */
   readonly programs = new Map<string, boolean>();
 
-  /** An append of a producer succeeded. */
+  /** Counts a successful append by a producer. */
   onAppend(partition: Traffic, bytes: number, records: number): void {
     const { traffic } = this;
     partition.produceRequests++;
@@ -68,13 +71,13 @@ export class BrokerCounters {
     if (partition !== undefined) countRead(partition, delivery);
   }
 
-  /** A follower accepted data from its leader. */
+  /** Counts the bytes that a follower has copied from its leader. */
   onReplicated(partition: Traffic, bytes: number): void {
     partition.replicationBytesIn += bytes;
     this.traffic.replicationBytesIn += bytes;
   }
 
-  /** The ISR changed for a partition that this broker leads. */
+  /** Counts an ISR shrink or expansion of a partition that this broker leads. */
   onIsr(before: readonly number[], after: readonly number[]): void {
     if (before.some((id) => !after.includes(id))) this.isrShrinks++;
     if (after.some((id) => !before.includes(id))) this.isrExpands++;

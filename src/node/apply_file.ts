@@ -16,7 +16,10 @@ export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_
 /** How long a node waits for the other brokers that a file needs, in milliseconds. */
 const WAIT_MS = 60_000;
 
-/** Makes the changes of a file with the permissions of the node, and logs them. It deletes nothing. */
+/**
+ * Applies the changes that the cluster file requires, with the node's own permissions, and logs them. It deletes
+ * nothing.
+ */
 export async function applyAtStart(
   plan: Planner,
   node: Node,
@@ -52,10 +55,14 @@ export async function applyAtStart(
   }
 }
 
-/** Other nodes may still be starting, or may be applying the same file right now. */
+/**
+ * Returns true if `error` may be temporary and is worth a retry. Other nodes may still be starting, or may be applying
+ * the same file.
+ */
 function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
-  // While another node is registering a subject, the subject may still lack its settings or part of its history.
+  // Retries schema registry errors in a cluster. While another node is registering a subject, its settings or versions
+  // may be incomplete.
   if (cause instanceof RegistryError) return !isSingleNode && cause.code !== INVALID_SCHEMA;
   const code = cause instanceof BrokerError ? cause.code : null;
   if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {

@@ -17,7 +17,7 @@ import type { QuorumPart } from "./quorum_part.ts";
 import type { RemoteStorage } from "./remote_storage.ts";
 import { storeSettings } from "../tier/cluster/store_settings.ts";
 
-/** The place of a broker in its cluster. */
+/** What a broker needs in order to start: its configuration, directories and listeners. */
 export interface BrokerPlace {
   readonly config: BrokerConfig;
   readonly directories: NodeDirectories;
@@ -55,7 +55,7 @@ export class BrokerPart {
   readonly broker: Broker;
   readonly logs: LogManager;
   readonly server: Server;
-  /** The APIs of its listeners. */
+  /** The request handlers for the broker's listeners. */
   readonly apis: HandlerTable;
   readonly #context: NodeContext;
   readonly #place: BrokerPlace;
@@ -120,7 +120,7 @@ export class BrokerPart {
     return new BrokerPart(context, place, { broker, logs, apis, remote });
   }
 
-  /** Registers with the controller, and serves clients once it is unfenced. */
+  /** Registers the broker with the controller, and starts serving clients once the broker is unfenced. */
   async start(): Promise<void> {
     const { config, metas, listeners, joins } = this.#place;
     const { incarnationId, endpoints, rack } = listeners;

@@ -24,13 +24,12 @@ import { interBrokerListener } from "./login/peer_login.ts";
 import type { QuorumMember } from "./quorum_member.ts";
 import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 
-/** The length of the truncated HMAC-SHA-256, which is sufficient (RFC 2104 section 5). */
+/** The length in bytes to which the HMAC-SHA-256 is truncated. Half of the hash is sufficient (RFC 2104 section 5). */
 const CODE_BYTES = 16;
 
 /**
- * How long a node counts as unreachable after gossip declares it dead, in milliseconds. If its TCP connections still
- * work after that, only its UDP traffic is lost, perhaps because of a new firewall. The node then gets the same
- * timeouts as without gossip.
+ * How long a node counts as unreachable after gossip declares it dead, in milliseconds. The time is limited because
+ * only its UDP traffic may be blocked, for example by a firewall. Afterwards the normal timeouts apply to the node.
  */
 const DEATH_VALID_MS = 10_000;
 
@@ -61,12 +60,12 @@ export function startGossip(
   return gossip;
 }
 
-/** The place of a node in the gossip. */
+/** What a node needs to take part in gossip: its id, address, keys and quorum membership. */
 export interface GossipPlace {
   readonly id: NodeId;
-  /** Where it listens. */
+  /** The UDP address on which this node receives gossip. */
   readonly address: Address;
-  /** The listener between brokers. */
+  /** The name of the inter-broker listener. */
   readonly listener: string;
   readonly member: QuorumMember;
   readonly keys: GossipKeys;
@@ -81,7 +80,7 @@ export class GossipPart {
   readonly #deadMs = new Map<NodeId, number>();
   #brokers: MetadataImage["brokers"] | null = null;
   #controllers: MetadataImage["controllers"] | null = null;
-  /** Null without other nodes. */
+  /** The UDP socket. It is null until the cluster has another node. */
   #socket: DatagramSocket | null = null;
   #isOpening = false;
   #isStopped = false;
@@ -95,8 +94,8 @@ export class GossipPart {
     this.#place = place;
     this.#gossip = new Gossip({
       localId: place.id,
-      // The wall clock makes the incarnation higher than that of the previous process. If the clock was set back, other
-      // nodes correct the incarnation.
+      // Uses the wall clock as the incarnation number, so that it is higher than that of the previous process. If the
+      // clock was set back, gossip from other nodes corrects the number.
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
       ...DEFAULT_TIMES,
@@ -150,7 +149,7 @@ export class GossipPart {
       const socket = await datagrams.open(this.#place.address, (bytes) => this.#onDatagram(bytes));
       if (this.#isStopped) return socket.close();
       this.#socket = socket;
-      // Resets the members, because earlier messages did not reach any node.
+      // Resets the state of all members, because messages from before the socket was open were never sent.
       this.#setMembers([]);
       this.#setMembers([...this.#peers.keys()]);
     } catch (error) {
@@ -169,7 +168,7 @@ export class GossipPart {
     else this.#step({ type: "message", message });
   }
 
-  /** Null when the datagram is not from this cluster. */
+  /** Verifies the HMAC of a datagram and decodes it. Returns null if it is not from this cluster. */
   #verified(bytes: Uint8Array): GossipMessage | null {
     const end = bytes.length - CODE_BYTES;
     if (end <= 0) return null;
@@ -214,7 +213,7 @@ export class GossipPart {
     this.#traffic.sentBytes += bytes.length;
   }
 
-  /** Passes the unreachable nodes to the components that wait for other nodes. */
+  /** Notifies the quorum and the controller when the set of unreachable nodes changes. */
   #tell(): void {
     if (this.#deadMs.size === 0 && this.#unreachable.size === 0) return;
     const sinceMs = this.#context.platform.clock.monotonicMs() - DEATH_VALID_MS;
@@ -236,7 +235,7 @@ function isSame(one: Peer, other: Peer): boolean {
   return one.address.host === host && one.address.port === port && one.incarnationId === incarnationId;
 }
 
-/** The gossip addresses of all nodes. A combined node uses its broker's address. */
+/** Returns the gossip addresses of all nodes. A node that is both broker and controller uses its broker address. */
 function peersOf(image: MetadataImage, listener: string): Map<NodeId, Peer> {
   const peers = new Map<NodeId, Peer>();
   const nodes = [...image.controllers.values(), ...image.brokers.values()];

@@ -1,4 +1,4 @@
-/** Finds configs that are set but have no effect, for the log. */
+/** Logs configs that are set but have no effect in Sluice. */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Definition } from "../config/definition.ts";
@@ -14,7 +14,7 @@ function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): st
   const isIdle = ([name, text]: [string, string]) => {
     const definition: Definition | undefined = definitionIn(brokerTable, baseName(name));
     if (definition === undefined) return false;
-    // A config that all listeners share has no effect with a listener prefix.
+    // A listener prefix has no effect on a config that cannot be set per listener.
     if (name.startsWith("listener.name.") && !isPerListener(baseName(name))) return true;
     if (definition.acts === true) return false;
     const fallback = formatValue(definition.type, config.defaultOf(baseName(name) as BrokerConfigName));
@@ -23,7 +23,7 @@ function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): st
   return [...settings].filter(isIdle).map(([name]) => name);
 }
 
-/** Logs each such config once: at the start, and when it is set while the node runs. */
+/** Logs the configs that are set but have no effect. Each is logged once: at startup, or when it is set at runtime. */
 export function tellIdleConfigs(config: BrokerConfig, logger: Logger): void {
   const told = new Set<string>();
   const tell = (settings: ReadonlyMap<string, string>) => {
@@ -36,7 +36,7 @@ export function tellIdleConfigs(config: BrokerConfig, logger: Logger): void {
   config.onChange(() => tell(new Map([...config.clusterDefaults, ...config.overrides])));
 }
 
-/** Logs configs for a listener or directory that this node does not have. */
+/** Logs a warning for each config that names a listener or directory that this node does not have. */
 export function tellLostNames(config: BrokerConfig, logger: Logger): void {
   const listeners = configuredListeners(config, "broker").map(({ name }) => name);
   const directories = [...config.get("log.dirs") ?? config.get("log.dir"), "*"];

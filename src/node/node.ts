@@ -146,8 +146,8 @@ export class Node {
     const search = { ...platform, ...link, logger, brokers };
     const membership = await findMembership(options.config, directories.metadata, search);
     const { roles, joining, joins, existing } = membership;
-    // Validates the configs of the first users now. The controller reads them when it creates the cluster, which is too
-    // late to report errors.
+    // Validates the configs of the initial users early. The controller reads them only when it creates the cluster,
+    // which is too late to report errors.
     if (joining === null && existing === null) firstUserRecords(options.config, platform);
     const isBroker = roles.includes("broker");
 
@@ -168,7 +168,8 @@ export class Node {
     );
     const known = joining?.clusterId ?? existing?.clusterId ?? clusterIdOfVoters(config);
     const clusterId = config.get("cluster.id") ?? known;
-    // Record the join first. If only the cluster id were written, the next start would create a new cluster.
+    // Saves the controllers of the joined cluster before the cluster id. If a crash left only the id, the next start
+    // would create a new cluster.
     const notes = notesOf(membership, peers.chosenPort);
     await writeNotes(platform.disk, directories.metadata, notes);
     const metas = await openMetas(directories, platform, { nodeId: id, clusterId });
@@ -215,7 +216,10 @@ export class Node {
     });
   }
 
-  /** Sets the metric of a deployed stream program; null when the broker does not run it any more. */
+  /**
+   * Sets the metric that shows whether a deployed stream program is failing. Null removes the metric, when the broker
+   * no longer runs the program.
+   */
   noteProgram(name: string, isFailing: boolean | null): void {
     const programs = this.#parts.broker?.broker.metrics.counters.programs;
     if (isFailing === null) programs?.delete(name);

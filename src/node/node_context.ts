@@ -33,7 +33,7 @@ export interface NodeOptions {
   readonly platform: Platform;
   readonly config: BrokerConfig;
   readonly logger: Logger;
-  /** Called when the node cannot go on, because its metadata log failed: the caller should stop it. */
+  /** Called when the node cannot continue because its metadata log has failed. The caller should then stop the node. */
   readonly onFailure?: (error: unknown) => void;
   /** The host to advertise for listeners on wildcard addresses; "localhost" by default. */
   readonly hostName?: string;
@@ -43,7 +43,7 @@ export interface NodeOptions {
   readonly demo?: DemoControl;
   /** The other brokers of this machine that share its HTTP port; none by default. */
   readonly neighbours?: Neighbours;
-  /** Creates the remote storage in a simulation, which cannot wait for modules to load. */
+  /** A factory for the remote storage. Simulations use it because they cannot wait for a dynamic import. */
   readonly remoteStorage?: (parts: Pick<RemoteStorageParts, "url" | "note">) => RemoteStorage;
   /** Called with the node's parts right before it joins its cluster, for a simulation. */
   readonly onParts?: (parts: WatchedParts) => void;
@@ -78,7 +78,7 @@ export class NodeContext {
   /** The platform's network, plus an in-process network that connects the components of a combined node. */
   readonly network: Network;
   readonly tls: NodeTls;
-  /** The same network, with TLS if the other nodes use it. */
+  /** The networks for connections to brokers and to controllers. Each uses TLS if the listener of those nodes does. */
   readonly towards: { readonly brokers: Network; readonly controllers: Network };
   /** The dynamic config, which follows the metadata once the node knows its id. */
   config: BrokerConfig;
@@ -123,11 +123,15 @@ export class NodeContext {
     return listenerLogin(config, listener, this);
   }
 
-  /** Like {@link loginOf}, for the controller listener, where the other nodes log in. */
+  /**
+   * Returns the authentication of the controller listener. Unlike {@link loginOf}, it also accepts this node's own peer
+   * credentials.
+   */
   controllerLoginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
     const { accounts, platform, logger, logins } = this;
     const { who = null } = logins.controllers ?? {};
-    // Tokens are issued by an identity provider, not by the nodes.
+    // Passes on this node's own credentials only if they are a password. Tokens come from an identity provider, not
+    // from the nodes.
     const peer = who?.isToken === true ? null : who;
     return listenerLogin(config, listener, { accounts, platform, logger, peer });
   }
@@ -145,7 +149,7 @@ export class NodeContext {
   }
 }
 
-/** The limits of a server. Some of them change while the node runs. */
+/** Returns the limits of a server. The getters read the current config, because those limits can change at runtime. */
 export function serverLimits(
   config: () => BrokerConfig,
   { mostConnections, ofIps }: { readonly mostConnections: number; readonly ofIps: IpLimits },

@@ -3,9 +3,12 @@
 import type { Logger } from "../core/logger.ts";
 import type { Disk } from "../platform/disk.ts";
 
-/** With a lower limit a few thousand partitions and clients compete for files. */
+/**
+ * The recommended minimum of the open-file limit. Below it, a few thousand partitions and clients compete for file
+ * descriptors.
+ */
 const RECOMMENDED_FILES = 4096;
-/** The part of the limit that is reserved for logs. */
+/** The fraction of the open-file limit that is reserved for logs. */
 const RESERVED_SHARE = 1 / 8;
 
 /**
@@ -15,7 +18,7 @@ export function connectionsWithin({ openFilesLimit = 0 }: Pick<Disk, "openFilesL
   return openFilesLimit === 0 ? Infinity : Math.floor(openFilesLimit * (1 - RESERVED_SHARE));
 }
 
-/** The fraction of the limit above which idle HTTP connections are closed. */
+/** Idle HTTP connections are closed when more than this fraction of the open-file limit is in use. */
 const CROWDED_SHARE = 3 / 4;
 /** The number of file descriptors reserved for logs, capped at a fraction of the system's limit. */
 const RESERVED_FOR_LOGS = { files: 64, share: 1 / 16 };
@@ -28,7 +31,7 @@ export function isCrowded(disk: Pick<Disk, "openFilesLimit" | "setFilesAside">):
   return (disk.setFilesAside?.(spare) ?? 0) >= openFilesLimit * CROWDED_SHARE;
 }
 
-/** Warns about a limit that is too low. */
+/** Logs a warning if the open-file limit is low. */
 export function warnOfFewFiles(disk: Pick<Disk, "openFilesLimit">, logger: Logger): void {
   const { openFilesLimit = 0 } = disk;
   if (openFilesLimit === 0 || openFilesLimit >= RECOMMENDED_FILES) return;

@@ -1,6 +1,7 @@
 /**
- * The clients within a node, such as HTTP and the schema registry. They reach the node's own broker through memory and
- * all others over the network. On a node without a broker they bootstrap from any live broker.
+ * Creates the Kafka clients that a node uses internally, for example for HTTP and the schema registry. They reach the
+ * node's own broker in memory, and other brokers over the network. On a node without a broker, they bootstrap from any
+ * live broker.
  */
 
 import { Cluster } from "../client/cluster.ts";

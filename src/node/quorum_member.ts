@@ -34,7 +34,8 @@ export class QuorumMember {
 
   /** The address of the active controller, as far as this node knows; null while there is none. */
   get activeAddress(): Address | null {
-    // A leader that is not active yet would reject the request.
+    // Returns this node's own address only if its controller is active. A quorum leader that is not active yet would
+    // reject requests.
     if (this.controller?.isActive === true) return this.#ownAddress;
     const { leaderId } = this.quorum.leadership;
     if (leaderId < 0 || leaderId === this.#nodeId) return null;

@@ -41,7 +41,7 @@ export class PeerListener {
   readonly name: string;
   /** The open listener; null on a node without the controller role. */
   readonly open: ConfiguredListener | null;
-  /** Its bound address; null on a node without the controller role. */
+  /** The listener's bound address; null on a node without the controller role. */
   readonly address: Address | null;
   /** The address at which this node's broker reaches this node's controller; null unless the node has both roles. */
   readonly ownAddress: Address | null;
@@ -71,7 +71,7 @@ export class PeerListener {
     this.#advertised = this.address && endpointOf(listener, this.address, context.hostName);
   }
 
-  /** The endpoints for the peers; empty without the controller role. */
+  /** The endpoints that are advertised to other nodes; empty without the controller role. */
   get endpoints(): { readonly name: string; readonly host: string; readonly port: number }[] {
     return this.#advertised === null ? [] : [{ name: this.name, ...this.#advertised }];
   }
@@ -79,9 +79,9 @@ export class PeerListener {
 
 export class QuorumPart {
   readonly member: QuorumMember;
-  /** Null where gossip is off. */
+  /** The keys that authenticate gossip datagrams; null if gossip is disabled. */
   readonly gossipKeys: GossipKeys | null;
-  /** Serves the other nodes and this node's own broker. */
+  /** The server that handles controller requests from other nodes and from this node's own broker. */
   readonly server: Server;
   readonly #listener: PeerListener;
   readonly #transport: PeerTransport;
@@ -139,7 +139,8 @@ export class QuorumPart {
   }
 
   /**
-   * The features for ApiVersions: those of the newest metadata, plus `kraft.version`, which is in raft's own records.
+   * Returns the features for ApiVersions responses. They come from the newest metadata, except `kraft.version`, which
+   * is stored in Raft's control records.
    */
   readonly features = (): Features => {
     const { image, kraftVersion } = this.member.quorum;
@@ -157,7 +158,10 @@ export class QuorumPart {
     this.#serve();
   }
 
-  /** Hands over leadership first; peers can reach this node until that is done. */
+  /**
+   * Hands over leadership, and then stops the listener. Other nodes must be able to reach this node during the
+   * handover.
+   */
   async stop(): Promise<void> {
     this.#watch.stop();
     await this.member.shutdown(HANDOVER_MS);

@@ -18,7 +18,7 @@ export interface RemoteStorageParts {
 
 export class RemoteStorage {
   readonly #parts: RemoteStorageParts;
-  /** Null on a read-only node. */
+  /** The cluster's write access to remote storage; null on a read-only node. */
   #cluster: ClusterStore | null = null;
   #backup: StoreBackup | null = null;
 
@@ -26,7 +26,7 @@ export class RemoteStorage {
     this.#parts = parts;
   }
 
-  /** The terms for the broker's heartbeats. */
+  /** The remote storage terms that the broker reports in its heartbeats. */
   get reportedTerms(): string[] | null {
     return this.#cluster?.reportedTerms ?? null;
   }
@@ -49,7 +49,7 @@ export class RemoteStorage {
     if (store !== undefined) this.#backup = new StoreBackup({ ...parts, store, rights: store });
   }
 
-  /** Stops, and releases the store for its next writer. Call it before the broker leaves its cluster. */
+  /** Stops using remote storage, and releases it for the next writer. Call it before the broker leaves its cluster. */
   async leave(): Promise<void> {
     this.stop();
     await this.#cluster?.release();

@@ -1,3 +1,3 @@
-/** The same declarations, for programs that refer to this file by name. */
+/** Re-exports the package's type declarations, for programs that refer to this file by name. */
 
 export * from "./index.cjs";

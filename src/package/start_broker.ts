@@ -1,4 +1,4 @@
-/** A broker inside another program, for tests above all: `import { startBroker } from "sluice"`. */
+/** Runs a broker inside another program, mainly for tests: `import { startBroker } from "sluice"`. */
 
 import type { BrokerOptions, RunningBroker } from "./index.d.cts";
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -91,7 +91,7 @@ function streamTo(onLine: (line: string) => void): OutputStream {
   return { isTerminal: false, columns: () => null, write, writeNow };
 }
 
-/** The URL of the first listener; empty when the caller wanted none. */
+/** Returns the URL of the first schema registry listener, or "" if there is none. */
 function registryUrl(listeners: string | number | boolean, [first]: readonly Address[]): string {
   if (first === undefined) return "";
   return `${String(listeners).startsWith("https") ? "https" : "http"}://${formatAddress(first)}`;

@@ -1,9 +1,10 @@
 /**
- * Plans which replicas to move so that every broker has its share, or so that a broker becomes empty. Pure and
- * deterministic: the same cluster gives the same plan, whatever the order of its lists. Each move takes one replica
- * from a fuller to an emptier broker, so that as few replicas as possible move. A broker that joins n others gets
- * 1/(n+1) of the replicas, and no other broker gets any. A plan never worsens a partition's spread over racks and
- * hosts, and never changes its number of replicas.
+ * Plans which replicas to move so that every broker has its share, or so that one broker becomes empty. The plan is
+ * deterministic and does not depend on the order of the input lists.
+ *
+ * Each move takes one replica from a fuller broker to an emptier one, so that few replicas move. A broker that joins n
+ * others receives 1/(n+1) of the replicas, and the others receive none. A plan never worsens a partition's spread over
+ * racks and hosts, and never changes its number of replicas.
  */
 
 import { finish } from "../core/work/steps.ts";
@@ -13,13 +14,13 @@ import { evenTraffic, evenVolume } from "./even_volume.ts";
 /** A broker that may have replicas. */
 export interface BalanceBroker {
   readonly id: number;
-  /** The first failure domain; null: unknown, and only the host counts. */
+  /** The broker's rack. If it is null, only the host is used to spread replicas. */
   readonly rack: string | null;
   /** Brokers with the same host fail together. */
   readonly host: string;
   /** A broker that is down keeps its replicas and gets no new ones: it may come back. */
   readonly isAlive: boolean;
-  /** Its share relative to the others; 1 when it is not given, 0 to move everything away. */
+  /** The broker's share of replicas relative to other brokers; 1 by default. 0 moves all replicas away. */
   readonly weight?: number;
 }
 
@@ -49,7 +50,9 @@ export interface BalanceInput {
   readonly partitions: readonly BalancePartition[];
 }
 
-/** New replicas for one partition. When only the preferred leader changes, only their order differs. */
+/**
+ * The new replica list of one partition. If only the preferred leader changes, `from` and `to` differ only in order.
+ */
 export interface PartitionMove {
   readonly topic: string;
   readonly index: number;
@@ -61,7 +64,7 @@ export interface PartitionMove {
 export interface BalanceOptions {
   /** The maximum number of partitions to change; the next plan continues from there. */
   readonly maxMoves?: number;
-  /** False keeps the preferred leaders of partitions whose replicas do not move. */
+  /** If false, the plan does not change preferred leaders just to balance leadership. */
   readonly balanceLeaders?: boolean;
 }
 
@@ -89,7 +92,8 @@ export function* balanceSteps(
     evacuate(state, partition, (id) => state.isLeaving(id));
     yield;
   }
-  // Balancing can make a better spread possible, so both steps are repeated, a limited number of times.
+  // Alternates between spreading replicas over racks and balancing their counts, because each step can enable more of
+  // the other.
   yield* spreadAllOut(state);
   do yield* evenReplicas(state); while ((yield* spreadAllOut(state)) || evenVolume(state));
   if (options.balanceLeaders !== false) {
@@ -131,7 +135,7 @@ export function planGrowth(
   return movesOf(state);
 }
 
-/** Stands for the replaced replica when a new replica is only added. */
+/** The value for "the replica being replaced" when a replica is added and none is removed. */
 const NO_REPLICA = -1;
 
 function movesOf(state: BalanceState): PartitionMove[] {
@@ -147,8 +151,8 @@ function movesOf(state: BalanceState): PartitionMove[] {
 }
 
 /**
- * Replaces the replicas that must leave. Picks the brokers that spread the partition best, and among those the
- * emptiest.
+ * Moves the replicas for which `mustGo` is true to other brokers. Prefers the broker that spreads the partition best,
+ * and then the least loaded one.
  */
 function evacuate(state: BalanceState, partition: PlannedPartition, mustGo: (id: number) => boolean): void {
   if (partition.source.isFixed === true) return;
@@ -206,7 +210,7 @@ function isBetter(one: Candidate, other: Candidate): boolean {
 
 /** Moves replicas from fuller brokers to emptier ones as long as that improves the balance. */
 function* evenReplicas(state: BalanceState): Generator<void, void> {
-  /** Pairs of brokers without a possible move; checked again after all other moves. */
+  /** The pairs of brokers between which no move is possible. They are tried again after all other moves. */
   const stuck = new Set<number>();
   for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
@@ -228,7 +232,7 @@ function moveOne(state: BalanceState, stuck: Set<number>): boolean {
     const to = byLoad[low]!;
     for (let high = count - 1; high > low; high--) {
       const from = byLoad[high]!;
-      // This move would not improve the balance, and neither would a move from a broker with fewer replicas.
+      // Stops searching if this move would not improve the balance. The remaining source brokers have even less load.
       if (loadOf(from, from.replicas) <= loadOf(to, to.replicas + 1)) break;
       const pair = from.slot * count + to.slot;
       if (stuck.has(pair)) continue;

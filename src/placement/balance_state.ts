@@ -1,12 +1,12 @@
-/** The cluster while a plan is being made: the current place of each replica, and the effect of a further move. */
+/** The state of the cluster during planning: where each replica is now, and what a further move would change. */
 
 import { assert, present } from "../core/assert.ts";
 import type { BalanceBroker, BalanceInput, BalancePartition } from "./balance_plan.ts";
 
-/** A broker with its replicas so far. */
+/** A broker with the replicas that the plan has assigned to it so far. */
 export interface PlannedBroker {
   readonly id: number;
-  /** Its index among the brokers that take replicas. */
+  /** The broker's index among the brokers that can receive replicas. */
   readonly slot: number;
   readonly weight: number;
   replicas: number;
@@ -16,7 +16,7 @@ export interface PlannedBroker {
   readonly partitions: Set<PlannedPartition>;
 }
 
-/** A partition with its replicas so far. */
+/** A partition with its replica list as planned so far. */
 export interface PlannedPartition {
   readonly source: BalancePartition;
   readonly replicas: number[];
@@ -26,7 +26,7 @@ export interface PlannedPartition {
 export interface Candidate {
   readonly from: number;
   readonly to: number;
-  /** How much worse the replicas would be spread over racks; negative: better. */
+  /** How much the move worsens the spread of replicas over racks. A negative value is an improvement. */
   readonly rackCrowding: number;
   readonly hostCrowding: number;
   /** The load of the receiving broker after the move. */
@@ -40,13 +40,15 @@ export function loadOf(broker: Pick<PlannedBroker, "weight">, count: number): nu
   return count / broker.weight;
 }
 
-/** How many movable partitions are compared: more would take long and gain little. */
+/**
+ * The maximum number of partitions that are compared to choose one move. Comparing more would be slow and gain little.
+ */
 const MAX_COMPARED = 48;
 
 export class BalanceState {
-  /** By topic and index. */
+  /** All partitions, sorted by topic and index. */
   readonly partitions: readonly PlannedPartition[];
-  /** Live brokers that may have replicas, by id. */
+  /** The live brokers that can receive replicas, sorted by id. */
   readonly receivers: readonly PlannedBroker[];
   readonly #brokers = new Map<number, BalanceBroker>();
   readonly #planned = new Map<number, PlannedBroker>();
@@ -81,7 +83,7 @@ export class BalanceState {
     return this.#planned.has(id);
   }
 
-  /** Whether a broker is gone for good, or must become empty. */
+  /** Returns true if the broker must lose all replicas: it has left the cluster or has weight 0. */
   isLeaving(id: number): boolean {
     const broker = this.#brokers.get(id);
     return broker === undefined || broker.weight === 0;
@@ -118,7 +120,7 @@ export class BalanceState {
     [replicas[0], replicas[at]] = [id, replicas[0]!];
   }
 
-  /** One more replica. */
+  /** Adds a replica of `partition` on the broker `id`. */
   add(partition: PlannedPartition, id: number): void {
     partition.replicas.push(id);
     this.#count(partition, id, 1);
@@ -136,7 +138,8 @@ export class BalanceState {
     let compared = 0;
     for (const partition of from.partitions) {
       const { source, replicas } = partition;
-      // The most selective check comes first, because this runs for every pair of brokers.
+      // Checks the rack spread first, because it rejects the most candidates and this loop runs for every pair of
+      // brokers.
       if (this.#racks.crowding(replicas, from.id, to.id) > 0) continue;
       if (source.isFixed === true || replicas.includes(to.id)) continue;
       if (this.#hosts.crowding(replicas, from.id, to.id) > 0) continue;
@@ -173,7 +176,10 @@ export class BalanceState {
     return true;
   }
 
-  /** Whether the replicas are spread as well as possible: no two share a rack or host, or all must share one. */
+  /**
+   * Returns true if the spread cannot be improved: no two replicas share a rack or host, or the cluster has only one
+   * rack and one host.
+   */
   isSpread({ replicas }: PlannedPartition): boolean {
     if (this.#isOnePlace) return true;
     return this.#racks.count(replicas) === replicas.length && this.#hosts.count(replicas) === replicas.length;
@@ -197,7 +203,7 @@ export class BalanceState {
   }
 }
 
-/** The order of partitions by topic and index. */
+/** Compares partitions by topic name, then by index. */
 export function byName({ source: a }: PlannedPartition, { source: b }: PlannedPartition): number {
   return a.topic < b.topic ? -1 : a.topic > b.topic ? 1 : a.index - b.index;
 }
@@ -232,7 +238,7 @@ class Domains {
     this.#byBroker.set(id, domain);
   }
 
-  /** An unknown broker has a domain of its own. */
+  /** Returns the failure domain of a broker. An unknown broker gets a domain of its own. */
   #of(id: number): number {
     return this.#byBroker.get(id) ?? -2 - id;
   }
@@ -249,8 +255,8 @@ class Domains {
   }
 
   /**
-   * How much a replica's move worsens the spread; 0 means no change. The measure is the sum of the squared replica
-   * counts per domain, and the result is half of its increase.
+   * Returns how much moving a replica from `from` to `to` worsens the spread; 0 means no change. The spread is measured
+   * as the sum of squared replica counts per domain, and the result is half the change of that sum.
    */
   crowding(replicas: readonly number[], from: number, to: number): number {
     const left = this.#of(from);

@@ -9,9 +9,12 @@ import { type BalanceState, byName, type PlannedPartition } from "./balance_stat
 
 /** How far a broker may exceed its share, as a fraction of that share. */
 const TOLERANCE = 0.25;
-/** The least improvement of a swap, as a part of a share. */
+/** The minimum improvement that a swap must bring, as a fraction of a broker's fair share. */
 const MIN_GAIN = 0.05;
-/** How many replicas of a broker are tried for each swap, and how many partners for each of them. */
+/**
+ * The search limits for one swap: how many replicas of the overloaded broker are tried, and how many swap partners for
+ * each.
+ */
 const MAX_COMPARED = 64;
 const MAX_PARTNERS = 8;
 
@@ -29,8 +32,8 @@ type MayTrade = (given: PlannedPartition, taken: PlannedPartition, from: number,
 
 const sizeOf: Measure = ({ source }) => source.sizeBytes ?? 0;
 /**
- * All traffic goes through the leader, but leaders are chosen later. So the traffic is divided equally among the
- * replicas.
+ * The traffic that one replica is assumed to carry: an equal part of its partition's traffic. In reality the leader
+ * carries it all, but leaders are chosen later.
  */
 const shareOfTraffic: Measure = ({ source, replicas }) => (source.bytesPerSecond ?? 0) / replicas.length;
 const trafficOf: Measure = ({ source }) => source.bytesPerSecond ?? 0;
@@ -46,7 +49,7 @@ export function evenVolume(state: BalanceState): boolean {
     state.move(taken, { from: to, to: from });
   };
   const isStored = new Loads(state, { measure: sizeOf, held, mayTrade, swap }).even();
-  // Stored bytes come first: a full disk is worse than a busy broker.
+  // A swap that balances traffic must not overload a broker's storage, because a full disk is worse than a busy broker.
   const hasRoom = storageCheck(state);
   const keepsStorage: MayTrade = (given, taken, from, to) =>
     hasRoom(to, sizeOf(given) - sizeOf(taken)) && hasRoom(from, sizeOf(taken) - sizeOf(given)) &&
@@ -71,12 +74,18 @@ export function evenTraffic(state: BalanceState): boolean {
   }).even();
 }
 
-/** Whether there are loads and at least two brokers, so that sorting all partitions makes sense. */
+/**
+ * Returns true if there are at least two brokers and some size or traffic data. Otherwise balancing, which sorts all
+ * partitions, is skipped.
+ */
 function hasLoads({ receivers, partitions }: BalanceState): boolean {
   return receivers.length > 1 && partitions.some(({ source }) => source.sizeBytes || source.bytesPerSecond);
 }
 
-/** Returns a check whether a broker may store more without exceeding the tolerance. */
+/**
+ * Returns a function that checks whether a broker can store `more` bytes without exceeding its share by more than the
+ * tolerance.
+ */
 function storageCheck({ receivers }: BalanceState): (id: number, more: number) => boolean {
   const byId = new Map(receivers.map((broker) => [broker.id, broker]));
   const share = sum(receivers.map(({ bytes }) => bytes)) / sum(receivers.map(({ weight }) => weight));
@@ -128,7 +137,7 @@ class Loads {
     this.#share = total / sum(this.#brokers.map(({ weight }) => weight));
   }
 
-  /** Relieves brokers as long as possible; false when nothing changed. */
+  /** Swaps partitions away from overloaded brokers until no swap helps. Returns false if nothing changed. */
   even(): boolean {
     let hasSwapped = false;
     while (this.#relieveOne()) hasSwapped = true;
@@ -149,10 +158,10 @@ class Loads {
   }
 
   #trade(from: LoadedBroker, to: LoadedBroker): boolean {
-    /** The amount that would make both equal. */
+    /** The amount of load that must move to make the two brokers equal. */
     const ideal = (from.load - to.load) / (1 / from.weight + 1 / to.weight);
     let best: { readonly given: Weighed; readonly taken: Weighed } | null = null;
-    /** The higher load of the two after the swap. */
+    /** The value to beat: the load of the busier broker after the best swap so far. */
     let most = from.load - this.#share * MIN_GAIN;
     for (const given of from.weighed.slice(0, MAX_COMPARED)) {
       for (const taken of nearest(to.weighed, given.amount - ideal)) {
@@ -173,14 +182,14 @@ class Loads {
   }
 }
 
-/** A broker with its current partitions. */
+/** Sets the partitions of `broker`, sorted by descending load, and recomputes its load. */
 function loaded(broker: LoadedBroker, weighed: Weighed[]): LoadedBroker {
   broker.weighed = weighed.sort((a, b) => b.amount - a.amount || byName(a.partition, b.partition));
   broker.load = sum(weighed.map(({ amount }) => amount)) / broker.weight;
   return broker;
 }
 
-/** The partitions with the loads nearest to `amount`. `sorted` begins with the largest. */
+/** Returns the partitions whose load is nearest to `amount`. `sorted` is in descending order of load. */
 function nearest(sorted: readonly Weighed[], amount: number): readonly Weighed[] {
   const larger = partitionPoint(sorted.length, (index) => sorted[index]!.amount > amount);
   return sorted.slice(Math.max(0, larger - MAX_PARTNERS), larger + MAX_PARTNERS);

@@ -1,8 +1,7 @@
 /**
- * Places the replicas of new partitions: in turn over the racks, and within each rack in turn over its brokers, so
- * that load and failure domains are spread evenly. Two replicas share a machine only when there are not enough
- * machines. Follows the rules that Kafka states for its striped placement. Pure: the caller supplies the random
- * start.
+ * Places the replicas of new partitions round-robin over the racks, and round-robin over the brokers within each rack.
+ * This spreads load and failure domains evenly. Two replicas share a machine only if there are not enough machines. The
+ * rules are those of Kafka's striped placement. The caller supplies the randomness.
  */
 
 import type { NodeId } from "../core/ids.ts";
@@ -17,12 +16,12 @@ export interface PlacementBroker {
   readonly fenced: boolean;
 }
 
-/** An integer in [0, bound). */
+/** Returns a random integer in [0, bound). */
 export type RandomBelow = (bound: number) => number;
 
 /**
  * The replicas of each partition, with the preferred leader first, or the reason why placement is impossible.
- * Partitions are placed lazily, one at a time, so that thousands need not be placed in one turn.
+ * Partitions are placed lazily during iteration, so that the caller can yield to the event loop between them.
  */
 export type Placement =
   | { readonly ok: true; readonly partitions: Iterable<readonly NodeId[]> }
@@ -52,7 +51,7 @@ export function placeReplicas(
   return { ok: true, partitions: placeAll(brokers, want, random) };
 }
 
-/** The brokers of one rack, in the order of their turns. */
+/** The brokers of one rack, in round-robin order. */
 interface Rack {
   readonly unfenced: NodeId[];
   readonly fenced: NodeId[];
@@ -88,7 +87,7 @@ function place(
   { turn, replicationFactor }: { readonly turn: number; readonly replicationFactor: number },
 ): NodeId[] {
   const racks = rotated(all, turn);
-  // The first replica must be able to lead.
+  // Starts with a rack that has an unfenced broker, because the first replica must be able to lead.
   while (racks[0]!.unfenced.length === 0) racks.push(racks.shift()!);
   const chosen: NodeId[] = [];
   const machines = new Set<string | undefined>();
@@ -96,8 +95,8 @@ function place(
   for (const kind of ["unfenced", "fenced"] as const) {
     const left = racks.map((rack) => rotated(rack[kind], Math.floor(turn / racks.length)));
     for (let round = 0; chosen.length < replicationFactor && left.some((ids) => ids.length > 0); round++) {
-      // Spreading over racks takes priority over machines. But a rack's second replica shares a machine only if no
-      // other rack has an unused machine.
+      // Decides whether a replica may go to a machine that already has one. In the first round it may, because
+      // spreading over racks has priority. Later it may only if no rack has an unused machine left.
       const mayShare = round === 0 || !left.some((ids) => ids.some(isApart));
       for (const ids of left) {
         if (ids.length === 0 || chosen.length === replicationFactor) continue;

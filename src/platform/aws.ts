@@ -38,14 +38,14 @@ export interface ContainerEndpoint {
   readonly token: string | null;
 }
 
-/** The services that a profile may name as its source. */
+/** The AWS services from which a profile may get its credentials. */
 export interface ProfileServices {
   readonly tokenService: TokenService;
   readonly container: ContainerEndpoint | null;
   readonly instanceEndpoint: string | null;
 }
 
-/** Each call queries its source again, and rejects with the provider's own error. */
+/** AWS's credential providers. Results are not cached, and a failed call rejects with the provider's own error. */
 export interface AwsProviders {
   profiles(files: ProfileFiles): Promise<Profiles>;
   ofProfile(name: string, files: ProfileFiles, services: ProfileServices): Promise<IssuedCredentials>;

@@ -15,10 +15,10 @@ export class DatabaseError extends Error {
   }
 }
 
-/** Reads see all earlier writes. All failures are {@link DatabaseError}. */
+/** A key-value table. Reads see all earlier writes. All failures are {@link DatabaseError}. */
 export interface Table {
   get(key: Uint8Array): Uint8Array | null;
-  /** Null removes the row. */
+  /** Stores `value` under `key`. A null value removes the row. */
   put(key: Uint8Array, value: Uint8Array | null): void;
   /**
    * Up to `limit` rows with keys from `from` (inclusive) to `before` (exclusive); a null `before` means the end of the
@@ -28,11 +28,11 @@ export interface Table {
 }
 
 export interface Database {
-  /** Creates the table when it is missing. */
+  /** Returns the table `name`, and creates it if it is missing. */
   table(name: string): Table;
   /** Commits all writes so far atomically. A crash may undo the last commits, but never a part of one. */
   commit(): Promise<void>;
-  /** Undoes the writes since the last commit. A database that was found damaged is removed. */
+  /** Closes the database, and discards the writes since the last commit. A damaged database is deleted. */
   close(): Promise<void>;
 }
 

@@ -25,7 +25,7 @@ export class DiskError extends Error {
     this.path = path;
   }
 
-  /** Whether the error is temporary: connections close, and disk space is freed. */
+  /** True for a temporary error: too many open files, or a full disk. */
   get isPassing(): boolean {
     return this.code === "too-many-files" || this.code === "no-space";
   }
@@ -42,8 +42,8 @@ export interface DiskFile {
    */
   write(bytes: Uint8Array, position: number): void;
   /**
-   * Like {@link write} without blocking the event loop, for large data that nobody waits for; `bytes` must not change
-   * meanwhile.
+   * Writes like {@link write}, but without blocking the event loop. It is meant for large background writes. `bytes`
+   * must not change until it resolves.
    */
   writeAside(bytes: Uint8Array, position: number): Promise<void>;
   /** Fills `target` from `position`, synchronously; returns the bytes read, fewer only at the end of the file. */
@@ -59,7 +59,9 @@ export interface DiskFile {
   truncate(size: number): void;
   /** Like {@link truncate} without blocking the event loop: freeing the space of a large file takes long. */
   shrink(size: number): Promise<void>;
-  /** Resolves when everything written before the call survives a crash (fdatasync). Concurrent calls may share one. */
+  /**
+   * Resolves when everything written before the call survives a crash (fdatasync). Concurrent calls may share one sync.
+   */
   sync(): Promise<void>;
   close(): void;
 }
@@ -93,14 +95,13 @@ export interface Disk {
   /** The limit of open files and connections together, when it is known. */
   readonly openFilesLimit?: number;
   /**
-   * Adds a function that closes files when the limit is reached, and returns whether it closed any. The returned
-   * function removes it.
+   * Registers a callback that closes some files when the open-file limit is reached, and returns whether it closed any.
+   * The returned function unregisters it.
    */
   onScarceFiles?(close: () => boolean): () => void;
   /**
-   * Reserves `count` file descriptors for the disk's own operations, for when no other file can be closed. Call it
-   * regularly, because the reserve may have been used up. Returns a lower bound for the number of open files and
-   * connections.
+   * Keeps `count` file descriptors in reserve, which the disk uses when no other file can be closed. Call it regularly
+   * to refill the reserve. Returns a lower bound for the number of open files and connections.
    */
   setFilesAside?(count: number): number;
   /**
@@ -108,7 +109,10 @@ export interface Disk {
    * lost, even if it was not synced. Killing a process loses no data, but a power cut may.
    */
   readonly bootId?: string | undefined;
-  /** Access to the same files for paths that may hang; absent if nothing on this disk can hang. */
+  /**
+   * Non-blocking access to the same files, for paths that may hang, such as NFS. Absent if nothing on this disk can
+   * hang.
+   */
   readonly mount?: Mount;
   /**
    * Opens a file. `create` creates a missing file. `exclusive` fails with "exists" if the file exists. `readOnly` is
@@ -141,9 +145,9 @@ export interface Disk {
   /** Declares that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
   skipSyncsIn?(path: string): void;
   /**
-   * From now on, concurrent syncs share one sync of the whole file systems that hold `paths`. Thousands of small files
-   * then sync as fast as a few. This also flushes other programs' data, so it is meant for a shutdown. `atOnce` files
-   * may be written at a time. Returns false if unsupported.
+   * Switches to shared syncs: concurrent syncs then share one sync of the whole file systems that hold `paths`.
+   * Thousands of small files sync as fast as a few. This also flushes other programs' data, so it is meant for
+   * shutdown. Up to `atOnce` files may be written concurrently. Returns false if unsupported.
    */
   syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;
   space(path: string): DiskSpace;

@@ -8,7 +8,7 @@ import type { TlsMaterial, TlsServerSide } from "./network/tls.ts";
 
 /** Information about a request that is not in the `Request` object. */
 export interface HttpRequestInfo {
-  /** Who sent it. */
+  /** The address of the client. */
   readonly remote: Address;
 }
 
@@ -29,14 +29,14 @@ export interface HttpServer {
   closeIdle(): boolean;
 }
 
-/** TLS of a server, whose certificate may change. */
+/** The TLS settings of an HTTP server. The certificate may change while the server runs. */
 export interface HttpTls {
   side(): TlsServerSide;
   /** Calls `listener` whenever {@link side} changes. */
   onChange(listener: () => void): void;
 }
 
-/** The type of responses that may stay open without traffic: server-sent events. */
+/** The content type of server-sent events. Such responses may stay open without traffic. */
 const EVENT_STREAM = "text/event-stream";
 
 export function isEventStream(response: Response): boolean {
@@ -58,7 +58,7 @@ export interface ExtraAuthorities {
 export interface ReceivedAnswer {
   readonly status: number;
   readonly headers: Headers;
-  /** How long the body is. */
+  /** The length of the body in bytes. */
   readonly byteLength: number;
 }
 
@@ -78,9 +78,9 @@ export interface Http {
   /** Like {@link fetch}, for plain HTTP to another process of this machine: it ignores HTTP_PROXY. */
   fetchDirect(request: Request): Promise<Response>;
   /**
-   * Like {@link fetch}, for a large response: writes the body to the start of `target` without blocking the event loop.
-   * Rejects with DecodeError when the body is longer than `target`. The request has no body. Absent where responses
-   * come from memory.
+   * Sends a request without a body, and writes a large response to the start of `target` without blocking the event
+   * loop. Rejects with DecodeError if the response is longer than `target`. Implementations that serve responses from
+   * memory omit this method.
    */
   receive?(request: Request, target: Uint8Array<SharedArrayBuffer>): Promise<ReceivedAnswer>;
 }

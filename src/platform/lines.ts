@@ -3,7 +3,7 @@
 import type { InputStream } from "./process.ts";
 
 const PIECE_BYTES = 16_384;
-/** Longer lines are truncated, because memory is limited. */
+/** The maximum length of a line. Longer lines are truncated, to limit memory use. */
 const MAX_LINE_CHARACTERS = 1 << 20;
 
 /** The lines of a stream until its end, without line terminators. */

@@ -13,7 +13,7 @@ export interface LogOutputOptions {
   readonly format: "text" | "json";
 }
 
-/** How many bytes may wait for a slow reader; later lines are dropped and counted. */
+/** The maximum bytes of log output that are buffered for a slow reader. Further lines are dropped and counted. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 
 /** Formats lines and writes them in order, without blocking and with bounded memory. */

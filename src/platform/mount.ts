@@ -40,7 +40,7 @@ export interface Mount {
   syncDirectory(path: string): Promise<void>;
 }
 
-/** The mount interface of a disk. Where nothing can hang, as in memory, the disk itself serves as the mount. */
+/** Returns the `Mount` interface for `disk`. A disk that cannot hang, such as an in-memory one, is simply wrapped. */
 export function mountOf(disk: Disk): Mount {
   return disk.mount ?? new PromptMount(disk);
 }

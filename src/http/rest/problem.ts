@@ -9,7 +9,7 @@ import { ErrorCode, errorInfo, type ErrorName } from "../../protocol/error_codes
 import type { problemSchema } from "./problem_schema.ts";
 import type { Infer } from "../../admin/schema.ts";
 
-/** The statuses of errors, with their titles. */
+/** The HTTP status codes of error responses, with their titles. */
 export const statusTitles = {
   400: "Bad request",
   401: "Unauthorized",
@@ -48,7 +48,7 @@ interface ProblemFacts {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** The error of a request that fails. */
+/** An error that becomes an HTTP error response (a "problem" of RFC 9457). */
 export class Problem extends Error {
   override readonly name = "Problem";
   readonly status: ProblemStatus;
@@ -123,7 +123,7 @@ function statuses(
   return Object.fromEntries(names.map((name) => [name, status]));
 }
 
-/** The status that a Kafka error means here. */
+/** Returns the HTTP status for a Kafka error code. */
 export function statusOfCode(code: number): ProblemStatus {
   const { name, retriable } = errorInfo(code);
   return byError[name as ErrorName] ?? (retriable ? 503 : 500);
@@ -150,12 +150,12 @@ export function problemOf(error: unknown): Problem {
   return new Problem(500, "internal error in Sluice; see the server's log");
 }
 
-/** Rethrows errors that a route does not handle; the gate converts them. */
+/** Rethrows an error that a route does not handle, so that the shared error handling turns it into a response. */
 export function leaveToGate(error: Error): never {
   throw error;
 }
 
-/** The body of a problem. */
+/** Builds the JSON body of an error response. */
 export function problemBody(
   { status, message, facts }: Problem,
   instance?: string,
@@ -172,7 +172,7 @@ export function problemBody(
   };
 }
 
-/** The response for a problem; `instance` is the requested path. */
+/** Builds the HTTP response for a problem. `instance` is the requested path. */
 export function problemResponse(problem: Problem, instance: string): Response {
   const { status, facts } = problem;
   const retryAfterS = facts.retryAfterS ?? (status === 503 || status === 429 ? 1 : undefined);

@@ -1,4 +1,4 @@
-/** How a problem is described in the OpenAPI document. */
+/** The schema of an error response in the OpenAPI document. */
 
 import { boolean, integer, list, named, optional, string, struct } from "../../admin/schema.ts";
 

@@ -31,8 +31,8 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   /** The path, with parameter names in braces. */
   readonly path: string;
   /**
-   * The permissions that a sender needs when login is enabled. They apply to the topic and the group in the path, or to
-   * all topics if the path names none.
+   * The permissions that a sender needs when login is enabled. They are checked for the topic and the group in the
+   * path. If the path has no topic, topic permissions are needed for all topics.
    */
   readonly needs: readonly Right[];
   /** The route's name in clients that are generated from the OpenAPI document. */
@@ -54,12 +54,12 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
     readonly description: string;
     /** The schema of the JSON response; omitted for a 204 and for streams. */
     readonly schema?: Schema<R>;
-    /** Another content type than JSON. */
+    /** The content type of the response, if it is not JSON. */
     readonly contentType?: string;
-    /** Other successes, with the same schema. */
+    /** Further success status codes with their descriptions. These responses have the same schema. */
     readonly also?: Readonly<Record<number, string>>;
   };
-  /** The problems that this route can return, besides those common to all routes. */
+  /** The error status codes of this route, besides those common to all routes. */
   readonly problems?: readonly ProblemStatus[];
   handle(input: RouteInput<P, Q, B>, rest: RestContext): Promise<Reply<NoInfer<R>>> | Reply<NoInfer<R>>;
 }
@@ -68,7 +68,7 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
 // deno-lint-ignore no-explicit-any -- the types met when the route was declared
 export type Route = RouteDefinition<any, any, any, any>;
 
-/** Declares a route: its handler's types follow from its schemas. */
+/** Declares a route. The types of the handler are inferred from the route's schemas. */
 export function route<P extends Shape = Shape, Q extends Shape = Shape, B = undefined, R = unknown>(
   definition: RouteDefinition<P, Q, B, R>,
 ): Route {

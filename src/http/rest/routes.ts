@@ -1,4 +1,7 @@
-/** All routes of the REST interface: the operations of src/admin, and those that need a resource of the server. */
+/**
+ * All routes of the REST interface: the admin operations from src/admin, and the routes that need the server's own
+ * resources.
+ */
 
 import { operations } from "../../admin/operations.ts";
 import { matcherOf } from "./match.ts";

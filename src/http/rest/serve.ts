@@ -69,8 +69,8 @@ export class RouteServer {
     if (method === "GET" || method === "DELETE") return undefined;
     const types = rawBody === undefined ? [JSON_TYPE] : Object.keys(rawBody.contentTypes);
     const type = contentTypeOf(request);
-    // Requires JSON, because a page of another origin can send text/plain and forms without a preflight request, but
-    // not JSON (CORS).
+    // Checks the content type, to block cross-site requests. A page of another origin can send text/plain and forms
+    // without a CORS preflight, but it cannot send JSON that way.
     if (!types.includes(type)) {
       throw new Problem(415, `unsupported content type "${type}"; expected ${types.join(" or ")}`, {
         headers: { accept: types.join(", ") },
@@ -83,7 +83,7 @@ export class RouteServer {
   }
 }
 
-/** The response for an error; errors that are our fault are logged. */
+/** Builds the response for an error. Logs internal errors (status 500). */
 export function problemAnswer(rest: RestContext, operation: string, error: unknown, url: string): Response {
   const problem = problemOf(error);
   if (problem.status === 500) {
@@ -93,7 +93,10 @@ export function problemAnswer(rest: RestContext, operation: string, error: unkno
   return problemResponse(problem, pathOf(url));
 }
 
-/** The validated body. Throws a {@link Problem} with the place and the reason. */
+/**
+ * Validates `value` against `schema` and returns the result. Throws a {@link Problem} that names the invalid field and
+ * the reason.
+ */
 export function readValue<T>(schema: Schema<T>, value: unknown): T {
   try {
     return schema.read(value);
@@ -106,7 +109,7 @@ export function readValue<T>(schema: Schema<T>, value: unknown): T {
   }
 }
 
-/** The values of each parameter of a query. */
+/** Parses the query string of `url` into a list of values for each parameter. */
 function queryOf(url: string): Texts {
   const at = url.indexOf("?");
   const found = new Map<string, string[]>();

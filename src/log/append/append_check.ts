@@ -25,14 +25,15 @@ export function refused(error: AppendError, message: string): AppendRefused {
 }
 
 export class AppendCheck {
-  /** The earlier batch of a duplicate; then the other fields are unused. */
+  /** If the append is a duplicate, the batch that was written earlier. The other result fields are then unused. */
   duplicate: WrittenBatch | null = null;
-  /** The number of offsets that the batches take. */
+  /** The number of offsets that the checked batches occupy. */
   offsetsTaken = 0;
-  /** The largest timestamp. */
+  /** The largest timestamp in the checked batches. */
   maxTimestamp: Long = -1;
   /**
-   * The rewritten form of a client's single batch, to append instead of the original; null if the original can be used.
+   * A corrected copy of the client's batch, which is appended instead of the original. Null if the original needs no
+   * correction.
    */
   rewritten: Uint8Array | null = null;
 
@@ -148,7 +149,7 @@ export class AppendCheck {
   }
 }
 
-/** Facts about the batches that a follower has received. */
+/** The offset range and largest timestamp of the batches that a follower has received. */
 export interface FollowerBatches {
   readonly baseOffset: number;
   readonly lastOffset: number;
@@ -156,8 +157,8 @@ export interface FollowerBatches {
 }
 
 /**
- * Checks that batches from a leader are complete and valid, and that none is below `logEndOffset`. There is at least
- * one batch.
+ * Checks that the batches from a leader are complete and valid, and that none starts below `logEndOffset`. `records`
+ * must contain at least one batch.
  */
 export function checkFollowerBatches(
   records: Uint8Array,

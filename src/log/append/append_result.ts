@@ -18,18 +18,18 @@ export type AppendError =
   | "invalid-record"
   /** INVALID_TIMESTAMP: beyond `message.timestamp.before.max.ms` or `message.timestamp.after.max.ms`. */
   | "invalid-timestamp"
-  /** An error from the producer's state: see {@link ProducerFault}. */
+  /** The batch conflicts with the stored state of its producer; see {@link ProducerFault}. */
   | ProducerFault
-  /** Internal: checking the records takes long, so `checkInSlices` must run first. */
+  /** Internal: the records are too large to check synchronously, so the caller must run `checkInSlices` first. */
   | "needs-slices"
-  /** For followers: the batches do not continue the log. */
+  /** On a follower: a batch starts below the log end offset or overlaps the previous batch. */
   | "unexpected-offset"
   /** KAFKA_STORAGE_ERROR, retriable: the disk is full. Reads still work. */
   | "no-space"
   /** KAFKA_STORAGE_ERROR: the log is offline. */
   | "storage-error";
 
-/** The batches are in the log. */
+/** The result of a successful append. */
 export interface Appended {
   readonly error: null;
   readonly baseOffset: number;
@@ -41,7 +41,7 @@ export interface Appended {
   readonly duplicate: boolean;
 }
 
-/** The batches are not in the log. */
+/** The result of a rejected append. Nothing was written. */
 export interface AppendRefused {
   readonly error: AppendError;
   readonly message: string;
@@ -56,9 +56,9 @@ export interface RefusedRecord {
   readonly message: string;
 }
 
-/** The result of a check of valid records. */
+/** The result of checking a batch whose records are all valid. */
 export interface SoundRecords {
-  /** The rewritten batch, when it could not be changed in place. */
+  /** A corrected copy of the batch, if the batch could not be corrected in place; otherwise null. */
   readonly rewritten: Uint8Array | null;
   /** The largest timestamp of the records. */
   readonly maxTimestamp: Long;
@@ -72,7 +72,7 @@ export type AppendResult = Appended | AppendRefused;
 export type AppendOrigin = "client" | "coordinator" | "raft";
 
 export interface AppendOptions {
-  /** Written into each batch. */
+  /** The leader epoch to write into each batch. */
   readonly leaderEpoch: number;
   /** "client" by default. */
   readonly origin?: AppendOrigin | undefined;
@@ -83,6 +83,6 @@ export interface AppendOptions {
   readonly guard?: VerificationGuard | null | undefined;
   /** The result of `checkInSlices`, for a batch whose records were checked before the append. */
   readonly checked?: SoundRecords | undefined;
-  /** For markers. */
+  /** Options that apply only to transaction markers. */
   readonly marker?: MarkerOptions | undefined;
 }

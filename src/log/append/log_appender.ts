@@ -101,8 +101,8 @@ export class LogAppender {
     const checked = checkFollowerBatches(records, logEndOffset);
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
-    // Compaction may have left a gap of more offsets than one segment can span. In that case the next segment begins
-    // after the gap.
+    // Compaction on the leader may have left an offset gap that is larger than one segment can span. In that case,
+    // starts the next segment after the gap.
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
@@ -168,8 +168,8 @@ export class LogAppender {
   roll(): void {
     const { segments, flusher, producers, state: { logEndOffset } } = this.#parts;
     const old = segments.active;
-    // Does not roll, because two segments cannot have the same base offset. This can happen even with a non-empty
-    // segment, if it holds only batches with wrong offsets.
+    // Does not roll if the new segment would have the same base offset as the active one. Even a non-empty segment can
+    // be in this state, if all its batches have wrong offsets.
     if (logEndOffset === old.baseOffset) return;
     segments.begin(logEndOffset);
     old.seal();
@@ -178,7 +178,10 @@ export class LogAppender {
     flusher.onSealed(old, logEndOffset, producers.encode());
   }
 
-  /** Writes batches that have their offsets, then brings everything that describes the log up to date. */
+  /**
+   * Writes batches whose offsets are already assigned. Then updates the indexes, the producer state, the leader epochs
+   * and the log end offset.
+   */
   #write(cursor: BatchCursor): AppendRefused | null {
     const { segments, tail, producers, epochs, state, flusher } = this.#parts;
     const records = cursor.bytes;
@@ -215,8 +218,8 @@ export class LogAppender {
 /** Refuses an append after a disk error, and takes the log offline unless the error is temporary. */
 export function refuseFailure(log: PartitionLog, error: unknown): AppendRefused {
   if (!(error instanceof DiskError)) throw error;
-  // A full disk is a temporary error: reads still work, and appends work again once there is space. So is running out
-  // of file descriptors.
+  // A full disk and a lack of file descriptors are temporary errors, so the log stays online. Appends work again when
+  // the shortage ends.
   if (error.isPassing) {
     return refused("no-space", error.message);
   }

@@ -39,15 +39,15 @@ export class RollClock {
     this.restart();
   }
 
-  /** Draws another jitter, for another segment. */
+  /** Picks a new random jitter for the next segment. */
   restart(): void {
     const boundMs = Math.min(this.#config.segmentJitterMs, this.#config.segmentMs);
     this.#jitterMs = boundMs > 0 ? this.#context.random.below(boundMs) : 0;
   }
 
   /**
-   * Whether a record with `timestampMs` is too far in time from the first batch of `active` to be in the same segment.
-   * Uses record timestamps if there are any, so that all replicas roll at the same point.
+   * Returns true if `active` must roll because `timestampMs` is too long after the timestamp of its first batch. Record
+   * timestamps are used if present, so that all replicas roll at the same offset.
    */
   isDue(active: Segment, timestampMs: Long): boolean {
     if (active.sizeBytes === 0) return false;
@@ -57,8 +57,8 @@ export class RollClock {
   }
 
   /**
-   * True when `active` holds records and was created too long ago. Uses the clock, because by record timestamps a log
-   * that is being filled with old records would look old from the start.
+   * Returns true if `active` has records and was created too long ago. It uses the clock, not record timestamps:
+   * otherwise a segment that is being filled with old records would count as old at once.
    */
   isOld(active: Segment): boolean {
     return active.sizeBytes > 0 && this.#context.clock.monotonicMs() - active.createdMs > this.#limitMs;
@@ -72,8 +72,8 @@ export class RollClock {
 }
 
 /**
- * The largest timestamp of a segment's first batch; negative if there is none. It is read from the file if this process
- * did not begin the segment. Throws DiskError.
+ * Returns the max timestamp of the segment's first batch, or a negative value if there is none. Reads it from the file
+ * if it is not cached yet. Throws DiskError.
  */
 export function firstTimestampOf(segment: Segment): Long {
   if (segment.firstTimestamp !== UNREAD) return segment.firstTimestamp;

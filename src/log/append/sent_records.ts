@@ -20,7 +20,10 @@ import type { LogConfig } from "../log_config.ts";
  * request.
  */
 export const MAX_NAMED = 10_000;
-/** Records that take more than {@link AT_ONCE_BYTES} are decompressed and checked before the append. */
+/**
+ * The result for records that decompress to more than {@link AT_ONCE_BYTES}. The caller must decompress and check them
+ * in time slices, and then append again.
+ */
 export const NEEDS_SLICES: AppendRefused = {
   error: "needs-slices",
   message:
@@ -56,7 +59,8 @@ export class SentRecords implements SoundRecords {
     const { bytes, compressionId } = batch;
     const recordsAt = batch.at + BATCH_HEADER_BYTES;
     const mostBytes = config.maxDecompressedBatchBytes;
-    // For a few records, creating a view would cost more than iterating over them.
+    // Checks uncompressed records in place. For a few records, creating a subarray would cost more than the check
+    // itself.
     if (
       compressionId === 0 && bytes.length - recordsAt <= mostBytes &&
       batch.at + batch.sizeBytes === bytes.length
@@ -104,7 +108,7 @@ export class SentRecords implements SoundRecords {
     return refusal;
   }
 
-  /** Validates the form of the next records, until `count` have passed. */
+  /** Checks the encoding of further records, until `count` records of the batch are checked in total. */
   #pass(bytes: Uint8Array, count: number, { batch }: Wanted): AppendRefused | null {
     const walk = this.#walk;
     try {
@@ -115,7 +119,10 @@ export class SentRecords implements SoundRecords {
     }
   }
 
-  /** Whether all records may be appended; false when {@link refuseRecords} must decide. */
+  /**
+   * A quick check of sizes, keys and timestamps. Returns true if all records are valid, and false if
+   * {@link refuseRecords} must check them one by one.
+   */
   #areUsual(bytes: Uint8Array, { batch, config, nowMs }: Wanted): boolean {
     const { hasKeys, minTimestampDelta, maxTimestampDelta } = this.#walk;
     const { baseTimestamp } = batch;
@@ -149,7 +156,10 @@ function mendTimestamps(batch: BatchView, maxTimestampMs: Long): void {
   setMaxTimestamp(batch.bytes, batch.at, { type: "CreateTime", maxTimestampMs });
 }
 
-/** Whether a timestamp is within the topic's limits, absent, or irrelevant. */
+/**
+ * Returns true if `timestamp` is within the topic's limits. It is also allowed if it is absent or the topic uses
+ * LogAppendTime.
+ */
 function isAllowed(timestamp: Long, config: LogConfig, nowMs: number): boolean {
   if (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP) return true;
   const timeMs = toNumber(timestamp);
@@ -157,14 +167,14 @@ function isAllowed(timestamp: Long, config: LogConfig, nowMs: number): boolean {
     nowMs - timeMs <= config.messageTimestampBeforeMaxMs;
 }
 
-/** The limits and facts that the records are checked against. */
+/** The inputs of a record check: the batch, the log's configuration and the current time. */
 interface Wanted {
   readonly batch: BatchView;
   readonly config: LogConfig;
   readonly nowMs: number;
 }
 
-/** Names the records that may not be appended (KIP-467); null when all may. */
+/** Checks each record, and returns an error that lists the invalid ones (KIP-467). Returns null if all are valid. */
 function* refuseRecords(payload: Uint8Array, wanted: Wanted): Generator<void, AppendRefused | null> {
   const { batch, config } = wanted;
   const refusal = yield* checkSizes(payload, batch, config.maxDecompressedMessageBytes);
@@ -211,12 +221,12 @@ function endsStep({ index }: PassedRecord): boolean {
   return index % RECORDS_AT_ONCE === RECORDS_AT_ONCE - 1;
 }
 
-/** The producer's error when its records could not be decompressed into `maxBytes`. */
+/** Builds the error for a producer whose records failed to decompress or exceeded `maxBytes`. */
 export function decompressionRefusal(error: unknown, maxBytes: number): AppendRefused {
   return isTooLarge(error) ? tooLarge(maxBytes) : invalid(`append: ${messageOf(error)}`);
 }
 
-/** After this error a producer sends fewer records at once. */
+/** Builds a MESSAGE_TOO_LARGE error, because that error makes the producer send smaller batches. */
 function tooLarge(maxBytes: number): AppendRefused {
   const message =
     `append: the records exceed ${maxBytes} bytes when decompressed (max.decompressed.batch.bytes)`;

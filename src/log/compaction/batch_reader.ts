@@ -21,7 +21,8 @@ export class BatchReader {
   /** The current batch, valid until the next {@link fill}. */
   readonly batch: BatchView;
   /**
-   * Why the batch after the last valid one is invalid. The offset is checked separately, because no checksum covers it.
+   * Why reading stopped at an invalid batch; null if it did not. The reader also checks the base offset, because no
+   * checksum covers it.
    */
   fault: BatchFault | "an out-of-order offset" | null = null;
   /** How many bytes were read from the file. */
@@ -29,7 +30,7 @@ export class BatchReader {
   readonly #segment: Segment;
   readonly #end: number;
   readonly #endOffset: number;
-  /** No later batch begins before this offset. */
+  /** The lowest base offset that the next batch may have. */
   #nextOffset: number;
   /** Where in the file the window begins. */
   #windowAt: number;
@@ -38,7 +39,10 @@ export class BatchReader {
   /** The position of the next batch in the window. */
   #nextAt = 0;
 
-  /** Reads from `from`, the start of a batch, to the current end of the segment of `log`. */
+  /**
+   * Creates a reader that starts at the file position `from` and stops at the current end of the segment. `from` must
+   * be the start of a batch.
+   */
   constructor(
     log: PartitionLog,
     segment: Segment,

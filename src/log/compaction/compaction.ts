@@ -36,7 +36,7 @@ const MIN_IO_BUFFER_BYTES = 4 * 1024;
 export interface CompactionOptions {
   /** `log.cleaner.io.max.bytes.per.second`; no limit by default. */
   readonly quota?: ByteQuota;
-  /** The compaction falls behind and must not pause for clients. */
+  /** True if compaction is falling behind. It then does not pause for client requests. */
   readonly isUrgent?: boolean;
   /** True once the compaction is cancelled. */
   readonly isStopped?: () => boolean;
@@ -44,7 +44,7 @@ export interface CompactionOptions {
   readonly mapBytes: number;
   /** `log.cleaner.io.buffer.load.factor`: how full the map may get, from 0 to 1; 0.9 by default. */
   readonly maxLoad?: number | undefined;
-  /** `log.cleaner.io.buffer.size`: half of it to read, half to write; 512 KiB by default. */
+  /** `log.cleaner.io.buffer.size`: the I/O buffer memory, half for reading and half for writing; 512 KiB by default. */
   readonly ioBufferBytes?: number | undefined;
 }
 
@@ -56,7 +56,7 @@ export interface CompactionResult {
   readonly bytesWritten: number;
   readonly recordsRead: number;
   readonly recordsKept: number;
-  /** Everything below is compacted now. */
+  /** After this pass, all records below this offset are compacted. */
   readonly firstDirtyOffset: number;
   readonly outcome: CompactionOutcome;
 }
@@ -67,7 +67,7 @@ export interface CompactionResult {
  */
 export type CompactionOutcome = "done" | "interrupted" | "damaged";
 
-/** One pass over a log. Throws DiskError. */
+/** Runs one compaction pass over `log`. Throws DiskError. */
 export async function compactLog(
   log: PartitionLog,
   plan: CompactionPlan,
@@ -79,7 +79,7 @@ export async function compactLog(
 /** Thrown for an invalid batch. Copying past it would hide the damage, or lose the data after it. */
 class Damage extends Error {
   override readonly name = "Damage";
-  /** The base offset of its segment. */
+  /** The base offset of the damaged segment. */
   readonly offset: number;
 
   constructor(message: string, offset: number) {
@@ -189,11 +189,14 @@ class Compaction {
     this.#map.latestOffset = firstUncleanableOffset - 1;
   }
 
-  /** Adds the keys of a batch to the map; false when the map is full, or when the following records must wait. */
+  /**
+   * Adds the keys of a batch to the map. Returns false if mapping must stop: the map is full, or the outcome of the
+   * batch's transaction is not yet known.
+   */
   *#putBatch(batch: BatchView): Steps<boolean> {
     const { firstDirtyOffset } = this.#plan;
-    // Also skips empty batches. Their marker may be gone, because earlier versions removed a transaction's marker
-    // together with its last record.
+    // Skips already compacted batches, control batches and empty batches. An empty batch may have no transaction
+    // marker, because earlier versions removed the marker together with the transaction's last record.
     if (batch.lastOffset < firstDirtyOffset || batch.isControl || batch.recordsCount === 0) return true;
     if (batch.isTransactional) {
       this.#outcomes ??= yield* TxnOutcomes.load(this.#log, firstDirtyOffset, this.#options.quota);
@@ -212,8 +215,8 @@ class Compaction {
         yield;
       }
     } catch (error) {
-      // The batch is undecodable as the producer wrote it, so consumers cannot read it either. It is kept, and
-      // supersedes no earlier record.
+      // Ignores a batch that cannot be decoded. The producer wrote it that way, so consumers cannot read it either. The
+      // batch stays in the log, and its keys replace no earlier records.
       if (!(error instanceof DecodeError)) throw error;
       return true;
     }
@@ -253,7 +256,8 @@ class Compaction {
   }
 
   /**
-   * Copies the retained data of some segments into one segment, which replaces them. False when that was not possible.
+   * Copies the retained records of `group` into one new segment, which replaces the group. Returns false if the log was
+   * truncated or closed meanwhile.
    */
   *#compactGroup(group: readonly Segment[], filter: BatchFilter): Steps<boolean> {
     const { context, directory, config } = this.#log;
@@ -284,8 +288,8 @@ class Compaction {
       return true;
     } finally {
       compacted.pins--;
-      // Removes the file only if it is still named `.cleaned`. Under any other name it may be the only remaining copy
-      // of the group.
+      // Removes the new segment's file only if it still ends in `.cleaned`. After a rename, it may be the only
+      // remaining copy of the records.
       const path = compacted.path(LOG_SUFFIX);
       if (path.endsWith(CLEANED_SUFFIX)) {
         yield shrinkGradually(context, path);
@@ -334,8 +338,8 @@ class Compaction {
 }
 
 /**
- * Keeps an aborted transaction in the index while its marker exists: otherwise consumers would see a transaction
- * without an end.
+ * Copies the index entry of an aborted transaction if `marker` is its abort marker. The entry must stay as long as the
+ * marker does; otherwise consumers would see a transaction without an end.
  */
 function keepAbortedTxn(segment: Segment, writer: SegmentWriter, marker: BatchView): void {
   const { abortedTxns } = segment;

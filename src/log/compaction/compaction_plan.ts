@@ -1,6 +1,6 @@
 /**
- * Plans the compaction of a log: which part of it may be compacted, whether that is worth while, and which segments are
- * merged.
+ * Plans the compaction of a log: which offsets may be compacted, whether a pass is worth running, and which segments to
+ * merge.
  */
 
 import type { LogConfig } from "../log_config.ts";
@@ -12,7 +12,7 @@ import type { Segment } from "../segments/segment.ts";
 import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 
 export interface CompactionPlan {
-  /** Everything below was compacted before. */
+  /** All records below this offset were compacted by an earlier pass. */
   readonly firstDirtyOffset: number;
   /** The base offset of the first segment that may not be compacted yet. */
   readonly firstUncleanableOffset: number;
@@ -28,7 +28,10 @@ export function dirtyRatio(plan: CompactionPlan): number {
   return total === 0 ? 0 : plan.dirtyBytes / total;
 }
 
-/** True if there is dirty data, and the amount is large enough or the data has waited long enough. */
+/**
+ * Returns true if the log should be compacted now: its dirty ratio is above the configured minimum, or its dirty data
+ * is overdue.
+ */
 export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
   if (plan.dirtyBytes === 0) return false;
   return plan.isOverdue || dirtyRatio(plan) > config.minCleanableDirtyRatio;
@@ -70,12 +73,15 @@ function beganBefore(segment: Segment, limitMs: number): boolean {
 }
 
 /**
- * The maximum bytes that are merged into one segment. It leaves a margin, because batches can grow when they are
- * rewritten and their file positions must still fit.
+ * The maximum bytes that are merged into one segment. It leaves a margin below the 32-bit limit of file positions,
+ * because batches can grow when they are rewritten.
  */
 const MAX_GROUP_BYTES = 1_500_000_000;
 
-/** Groups neighbouring segments below `endOffset` that fit into one. */
+/**
+ * Splits the segments below `endOffset` into groups of consecutive segments. Each group is small enough to merge into
+ * one segment.
+ */
 export function groupSegments(log: PartitionLog, endOffset: number): Segment[][] {
   const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;
   // Estimates the log bytes that a full index covers. There is one entry per index interval, but at most one per batch,

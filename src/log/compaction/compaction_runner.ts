@@ -74,14 +74,17 @@ export class CompactionRunner {
   };
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
-  /** Damaged logs, each with its repair count. They are not compacted until the next repair or restart. */
+  /**
+   * Damaged logs, each with the number of repairs it had when it failed. Compaction skips such a log until it is
+   * repaired or the node restarts.
+   */
   readonly #uncleanable = new Map<PartitionLog, number>();
   /** Logs whose last compaction found the disk full or could not open a file. */
   readonly #short = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
   /**
-   * Whether the new dirty data is as large as the data that the last pass cleaned. Compaction is then urgent, because
-   * it must keep up with the producers.
+   * True if, after the last pass, the log had at least as much dirty data as before. Compaction is then falling behind
+   * the producers, and stops pausing for clients.
    */
   #isUrgent = false;
   #running: Promise<void> | null = null;
@@ -102,7 +105,7 @@ export class CompactionRunner {
     return this.#uncleanable.size;
   }
 
-  /** How much of a log is compacted. Throws DiskError. */
+  /** Returns how much of `log` is compacted. Throws DiskError. */
   async stateOf(log: PartitionLog): Promise<CompactionState> {
     const plan = await this.#plan(log);
     return {
@@ -144,7 +147,7 @@ export class CompactionRunner {
     return !this.#isStopped && this.settings.isEnabled !== false;
   }
 
-  /** The logs that are due, the dirtiest first. */
+  /** Returns the logs that need compaction, highest dirty ratio first. */
   *#findDue(): Steps<Candidate[]> {
     const due: Candidate[] = [];
     let maxDirtyRatio = 0;
@@ -172,7 +175,7 @@ export class CompactionRunner {
     return planCompaction(log, this.#context.clock.wallMs());
   }
 
-  /** Compacts a log; false when a pause must follow before the next attempt. */
+  /** Compacts one log. Returns true if the pass made progress, so that another pass may follow without a back-off. */
   async #compact({ log, directory }: Candidate): Promise<boolean> {
     if (!this.#mayBeCompacted(log)) return false;
     const before = log.firstDirtyOffset;
@@ -225,8 +228,8 @@ export class CompactionRunner {
   }
 
   /**
-   * Runs a task on a log; null when its disk fails or the log was closed. Clients can still use the rest of a log
-   * that cannot be compacted.
+   * Runs a compaction task for `log`. Returns null after a disk error, for example because the log was closed. The log
+   * stays online, because clients can still use a log that cannot be compacted.
    */
   async #attempt<T>(log: PartitionLog, task: () => Promise<T>): Promise<T | null> {
     try {

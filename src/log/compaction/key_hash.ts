@@ -6,7 +6,7 @@
  * Measured with keys of 15 bytes: 33 ns. MD5, which Kafka uses, takes 2,100 ns with node:crypto.
  */
 
-/** The 32-bit words of a hash. */
+/** The number of 32-bit words in a hash. */
 export const HASH_WORDS = 4;
 
 export class KeyHash {
@@ -16,7 +16,10 @@ export class KeyHash {
   h2 = 0;
   h3 = 0;
   readonly #secret: Int32Array;
-  /** The secret times x and times x squared, for the last block: whole or padded. */
+  /**
+   * Chaskey's two subkeys: the secret multiplied by x and by x squared. The first is used if the last block is full,
+   * the second if it is padded.
+   */
   readonly #whole: Int32Array;
   readonly #padded: Int32Array;
 
@@ -85,7 +88,7 @@ function word(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 
-/** Like `word`, for bytes that end at `to` and are padded with a 1 and then zeros. */
+/** Reads four bytes, little-endian. The input ends at `to`; after that it is padded with one byte 1 and then zeros. */
 function paddedWord(bytes: Uint8Array, at: number, to: number): number {
   if (at + 4 <= to) return word(bytes, at);
   let value = 0;

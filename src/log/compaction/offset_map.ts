@@ -5,10 +5,10 @@
 
 import { HASH_WORDS, type KeyHash } from "./key_hash.ts";
 
-/** The words of a slot: the hash, then two words for the offset. */
+/** The number of 32-bit words in a slot: the hash, then two words for the offset. */
 const SLOT_WORDS = HASH_WORDS + 2;
 const SLOT_BYTES = SLOT_WORDS * 4;
-/** How full the table gets when memory does not matter: more is slower. */
+/** The load factor that is used when the memory budget allows it. A fuller table is slower. */
 const PREFERRED_LOAD_FACTOR = 0.6;
 const MIN_SLOTS = 16;
 /** The maximum size of a table, as in Kafka: 2 GiB. */
@@ -27,7 +27,7 @@ export interface OffsetMapSize {
 export class OffsetMap {
   /** The map has the keys of all dirty records up to this offset, and says nothing about later ones. */
   latestOffset = -1;
-  /** How many keys it can hold. */
+  /** The maximum number of keys in the map. */
   readonly capacity: number;
   readonly #hash: KeyHash;
   readonly #slots: number;
@@ -35,7 +35,7 @@ export class OffsetMap {
   readonly #words: Int32Array;
   #count = 0;
 
-  /** Room for `records` keys, or fewer where that would take more than `budgetBytes`. */
+  /** Creates a map for `records` keys, or for fewer if that would need more than `budgetBytes`. */
   constructor(hash: KeyHash, { records, budgetBytes, maxLoad = 0.9 }: OffsetMapSize) {
     const affordable = Math.min(MAX_SLOTS, Math.max(MIN_SLOTS, Math.floor(budgetBytes / SLOT_BYTES)));
     const wanted = Math.max(MIN_SLOTS, Math.ceil(records / PREFERRED_LOAD_FACTOR));
@@ -46,7 +46,7 @@ export class OffsetMap {
     this.capacity = Math.max(1, Math.floor(this.#slots * load));
   }
 
-  /** How many keys it holds. */
+  /** The number of keys in the map. */
   get size(): number {
     return this.#count;
   }

@@ -35,7 +35,7 @@ export interface RetentionRules {
   readonly deleteRetentionMs: number;
 }
 
-/** The name of a compaction's turns in metrics. */
+/** The label under which metrics report the time spent on compaction. */
 export const COMPACTION = "compaction";
 
 /**
@@ -55,20 +55,23 @@ export class BatchFilter {
   /** Producers with a retained transactional batch since their last marker. */
   readonly #inTxn = new Set<Long>();
   #batch = new BatchView(new Uint8Array(0));
-  /** The retained batch, when that needed no check of the records; undefined otherwise. */
+  /**
+   * The result for the current batch, if it was decided without filtering its records: the batch to keep, or null to
+   * drop it. Otherwise undefined.
+   */
   #verdict: BatchView | null | undefined = null;
   #cursor: RecordCursor | null = null;
   #kept = new KeptRecords();
   #keepsTombstones = false;
   #scratch = new Uint8Array(16 * 1024);
-  /** While records are rewritten with another base timestamp. */
+  /** Set while the records are being re-encoded with a new base timestamp; otherwise null. */
   #rewrite: { readonly cursor: RecordCursor; readonly builder: BatchBuilder } | null = null;
 
   constructor(rules: RetentionRules) {
     this.#rules = rules;
   }
 
-  /** Starts on a batch, which must stay in memory until {@link finish}. */
+  /** Starts filtering `batch`. The batch must stay in memory until {@link finish}. */
   begin(batch: BatchView): void | Promise<void> {
     this.#batch = batch;
     this.#cursor = null;
@@ -95,7 +98,10 @@ export class BatchFilter {
     }
   }
 
-  /** Messages of magic 0 and 1 become batches when they are copied, as in Kafka's cleaner (KIP-724). */
+  /**
+   * Starts reading the records of a stored batch. Converts messages of magic 0 and 1 to batches first, as Kafka's
+   * cleaner does (KIP-724).
+   */
   #readStored(stored: BatchView, payload: Uint8Array): void {
     if (!stored.isMessage) return this.#readRecords(stored, payload);
     const batch = batchOfMessage(stored, payload);
@@ -171,7 +177,7 @@ export class BatchFilter {
     return kept.count === batch.recordsCount ? batch : this.#withKept(batch, this.#cursor!.payload);
   }
 
-  /** The result of `finish` for `payload`, in the codec of the batch. */
+  /** Compresses `payload` with the codec of `batch`, and passes the result to `finish`. */
   #packed(
     batch: BatchView,
     payload: Uint8Array,
@@ -217,9 +223,11 @@ export class BatchFilter {
   }
 
   /**
-   * The minimum that must be kept of two kinds of batches: the first of a leader epoch, and the last of a segment.
-   * Without it, replicas that copy the log later would not know where the epoch begins, and could not tell others where
-   * their logs diverge (KIP-101). Also, removed records would look like lost ones.
+   * Returns an empty batch that keeps the offsets and leader epoch of `batch`.
+   *
+   * It is used for the first batch of a leader epoch, because replicas that copy the log later must learn where the
+   * epoch begins, to detect divergence (KIP-101). It is also used for the last batch of a segment, so that removed
+   * records do not look like lost records.
    */
   static placeOf(batch: BatchView): BatchView {
     if (batch.recordsCount === 0 && batch.producerId < 0) return batch;
@@ -227,7 +235,10 @@ export class BatchFilter {
     return new BatchView(emptyBatchOf(batch, { baseOffset, partitionLeaderEpoch }));
   }
 
-  /** Removes all records of a batch. Its header stays when it has the last sequence of a producer. */
+  /**
+   * Drops all records of a batch. Returns the empty header if this is the producer's latest batch, to preserve its
+   * sequence number. Otherwise returns null.
+   */
   #nothingOf(batch: BatchView): BatchView | null {
     if (batch.producerId < 0) return null;
     const last = this.#rules.producers.find(batch.producerId)?.batches.at(-1);
@@ -235,8 +246,8 @@ export class BatchFilter {
   }
 
   /**
-   * A marker is kept as long as any batch of its transaction is kept, even an empty one. Otherwise Kafka would treat
-   * the transaction as open. After that the marker is kept for `delete.retention.ms`.
+   * Decides whether to keep a transaction marker. The marker stays while any batch of its transaction stays, even an
+   * empty one; otherwise Kafka would treat the transaction as open. After that, it stays for `delete.retention.ms`.
    */
   #judgeControl(batch: BatchView): BatchView | null {
     const { producers, nowMs, deleteRetentionMs } = this.#rules;
@@ -253,7 +264,10 @@ export class BatchFilter {
     return fences ? withoutRecords(batch) : null;
   }
 
-  /** Setting a delete horizon requires rewriting all records, because they are encoded relative to it. */
+  /**
+   * Starts re-encoding the retained records with a delete horizon. The horizon replaces the base timestamp, so every
+   * record's timestamp delta changes.
+   */
   #beginRewrite(deleteHorizonMs: number) {
     const cursor = new RecordCursor(this.#batch, { payload: this.#cursor!.payload });
     this.#kept.rewind();
@@ -278,7 +292,7 @@ class KeptRecords {
   count = 0;
   hasTombstone = false;
   maxTimestamp: Long = -1;
-  /** Pairs of where a range begins and ends. */
+  /** The start and end position of each range, stored one after the other. */
   #ranges = new Int32Array(64);
   #rangeWords = 0;
   #readAt = 0;
@@ -357,7 +371,9 @@ function withoutRecords(batch: BatchView): BatchView {
   return batch.recordsCount === 0 ? batch : new BatchView(emptyBatchOf(batch));
 }
 
-/** A marker that may be removed from `deleteHorizonMs` on. */
+/**
+ * Returns a copy of a marker batch with the delete horizon `deleteHorizonMs`, the time from which it may be removed.
+ */
 function withHorizon(batch: BatchView, deleteHorizonMs: number): BatchView {
   const builder = new BatchBuilder(optionsOf(batch, deleteHorizonMs));
   const cursor = new RecordCursor(batch);
@@ -366,7 +382,10 @@ function withHorizon(batch: BatchView, deleteHorizonMs: number): BatchView {
   return new BatchView(builder.build());
 }
 
-/** The header of `batch`, with the time from which its tombstones or its marker may be removed. */
+/**
+ * Returns the options for rebuilding `batch` with a delete horizon, the time from which its tombstones or its marker
+ * may be removed.
+ */
 function optionsOf(batch: BatchView, deleteHorizonMs: number): BatchOptions {
   return { ...headerOf(batch), compression: compressionOf(batch), deleteHorizonMs };
 }

@@ -64,7 +64,8 @@ async function exchange(
       return true;
     }
   } catch (error) {
-    // A half-done swap that cannot be undone is finished when the log is opened again.
+    // If only some originals were deleted, the swap cannot be undone. The log then goes offline, and the swap is
+    // finished when the log is opened again.
     const isHalfDone = old.some((each) => each.deleted && log.segments.list.includes(each));
     if (isHalfDone && error instanceof DiskError) log.fail(error);
     if (!isHalfDone) await takeBack(log, compacted);
@@ -74,7 +75,7 @@ async function exchange(
   return false;
 }
 
-/** Waits while the disk is full or no file can be opened. Throws DiskError. */
+/** Syncs the log's directory. Retries while the disk is full or file descriptors are exhausted. Throws DiskError. */
 async function syncInTime({ context: { disk, timers }, directory }: PartitionLog): Promise<void> {
   while (true) {
     try {
@@ -87,13 +88,14 @@ async function syncInTime({ context: { disk, timers }, directory }: PartitionLog
 }
 
 /**
- * Undoes the swap by removing the `.swap` file. Otherwise the next start would replace the originals with that file.
+ * Undoes the swap by renaming the `.swap` file back to `.cleaned`. Otherwise the next start would replace the originals
+ * with that file.
  */
 async function takeBack(log: PartitionLog, compacted: Segment): Promise<void> {
   try {
     compacted.rename(CLEANED_SUFFIX);
-    // Makes the rename durable first. The file is then removed piece by piece, and after a power cut a partial file
-    // must not have the `.swap` name.
+    // Makes the rename durable before the file is deleted. Deletion shrinks the file gradually, and a power cut must
+    // not leave a partial file with the `.swap` name.
     await syncInTime(log);
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -108,15 +110,16 @@ async function finishExchange(
 ): Promise<void> {
   const { context, directory } = log;
   try {
-    // No segment begins at these offsets any more, so recovery does not need their snapshots.
+    // Removes the producer snapshots of the merged segments, except the first. No segment begins at these offsets any
+    // more, so recovery does not need them.
     removeSnapshots(context, directory, old.slice(1).map((each) => each.baseOffset));
     // The removal of the old segments must be durable before the copy gets its final name. Otherwise two segments could
     // hold the same offsets.
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
-    // Saves the inventory now. Until then only the `.deleted` file explains the segment's new size, and the next swap
-    // of this segment replaces that file.
+    // Saves the inventory (the list of segment sizes) at once. Until it is saved, only the `.deleted` file shows that
+    // the size changed on purpose, and the next swap of this segment would overwrite that file.
     await log.saveInventory();
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -158,8 +161,8 @@ export function* finishSwaps(
 }
 
 /**
- * The base offsets of the swap segments that are ready to replace their originals. Kafka may also split one segment
- * into several. In that case the original stays valid until the first of the new segments is also complete.
+ * Returns the base offsets of the `.swap` segments that are ready to replace their originals. Kafka may split one
+ * segment into several. The original then stays valid until the first new segment is complete too.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>
@@ -178,7 +181,7 @@ function removeSegmentFiles(context: LogContext, directory: string, baseOffset: 
   }
 }
 
-/** The offset after the last batch of a `.swap` file; its base offset + 1 when it is empty. */
+/** Returns the offset after the last batch of a `.swap` file. For an empty file, returns `baseOffset` + 1. */
 function* endOfSwap(context: LogContext, directory: string, baseOffset: number): Steps<number> {
   const { disk } = context;
   const path = offsetPath(directory, baseOffset, LOG_SUFFIX) + SWAP_SUFFIX;

@@ -10,7 +10,10 @@ import type { BatchView } from "../../records/batch.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { TxnIndex } from "../segments/txn_index.ts";
 
-/** More unsynced data would delay the syncs of other logs, and later their writes. */
+/**
+ * The file is synced after this many bytes. A larger backlog would delay the syncs of other logs, and eventually their
+ * writes.
+ */
 const UNSYNCED_BYTES = 8 * 1024 * 1024;
 
 export interface SegmentWriterOptions {
@@ -49,11 +52,14 @@ export class SegmentWriter {
     return !this.#hasBegun;
   }
 
-  /** Creates the file, and copies what was kept from `source` so far. Throws DiskError. */
+  /**
+   * Creates the output file. Copies into it the unchanged batches that were added so far, reading them from `source`.
+   * Throws DiskError.
+   */
   *begin(source: Segment | null): Steps<void> {
     this.#hasBegun = true;
     const segment = this.#segment;
-    // The file may be left over from a failed attempt.
+    // Empties the file, because it may be left over from a failed attempt.
     if (segment.file().size > 0) segment.file().truncate(0);
     for (let at = 0; at < this.#position; at = segment.sizeBytes) {
       assert(source !== null, "what was kept is in the segment that is copied");
@@ -80,7 +86,7 @@ export class SegmentWriter {
     }
   }
 
-  /** To be called between two batches: lets the disk keep up. Throws DiskError. */
+  /** Syncs the file if enough unsynced bytes have accumulated. Call it between batches. Throws DiskError. */
   *syncSome(): Steps<void> {
     yield;
     if (this.#unsynced < UNSYNCED_BYTES) return;
@@ -100,7 +106,7 @@ export class SegmentWriter {
     this.#options.quota?.record(bytes.length);
   }
 
-  /** Writes the rest. Throws DiskError. */
+  /** Writes the buffered bytes and seals the segment. Throws DiskError. */
   finish(): void {
     this.#flush();
     this.#segment.seal();

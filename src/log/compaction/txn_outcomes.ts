@@ -40,7 +40,7 @@ export class TxnOutcomes {
       const { offsets } = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
       const from = offsets.positionFor(offset);
       const reader = new BatchReader(log, segment, { from, windowBytes: WINDOW_BYTES });
-      // Damage is not reported here, but by the code that needs the batches.
+      // Ignores damaged batches here. Compaction reports the damage when it needs those batches.
       while (yield* waitFor(reader.fill())) {
         while (reader.next()) {
           if (reader.batch.lastOffset < end) outcomes.#note(reader.batch);
@@ -69,12 +69,15 @@ export class TxnOutcomes {
     return this.#isOfTxn(batch) && this.#markerOf(batch) === undefined;
   }
 
-  /** An earlier pass has handled the batches before the markers that were read. */
+  /**
+   * Returns true if `batch` holds transactional records in the range whose markers were loaded. An earlier pass has
+   * already handled the batches before that range.
+   */
   #isOfTxn(batch: BatchView): boolean {
     return batch.isTransactional && !batch.isControl && batch.lastOffset >= this.#from;
   }
 
-  /** The first marker of the batch's producer after the batch. */
+  /** Returns the marker that ends the transaction of `batch`: the producer's first marker after the batch. */
   #markerOf(batch: BatchView): Marker | undefined {
     const markers = this.#isOfTxn(batch) ? this.#markers.get(batch.producerId) : undefined;
     if (markers === undefined) return undefined;

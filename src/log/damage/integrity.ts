@@ -1,4 +1,4 @@
-/** Tracks the damaged offset ranges of a log, and whether the log ends at the expected offset. Pure state. */
+/** Tracks the damaged offset ranges of a log, and whether the log ends at the expected offset. It does no I/O. */
 
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 
@@ -8,7 +8,7 @@ export interface OffsetRange {
   readonly to: number;
 }
 
-/** The stages of damage, in their order. */
+/** The states of a damaged offset range, in order from detection to resolution. */
 export const DAMAGE_KINDS = [
   /** A whole segment that has to be checked. */
   "suspect",
@@ -20,7 +20,7 @@ export const DAMAGE_KINDS = [
   "repaired",
   /** No replica has these records. Readers skip them; they are reported until an operator accepts the loss. */
   "lost",
-  /** The same after that. */
+  /** The records are lost, and an operator has accepted the loss. */
   "accepted",
 ] as const;
 
@@ -30,7 +30,7 @@ export interface DamagedRange extends OffsetRange {
   readonly kind: DamageKind;
 }
 
-/** The part of the state that survives a restart. */
+/** The damage information that is saved to disk and survives a restart. */
 export interface SavedDamage {
   readonly ranges: readonly DamagedRange[];
   /**
@@ -64,16 +64,17 @@ export function isReported(range: DamagedRange): boolean {
 export class LogIntegrity implements SavedDamage {
   expectedEnd: number;
   /**
-   * False if the last process did not close the log. The last records may then be missing, with no way to detect it.
+   * False if the previous process did not close the log. The newest records may then be missing, and there is no way to
+   * detect that.
    */
   isEndProven = true;
-  /** For a log that has lost its end: the leader epochs that it had before, as far as they were saved. */
+  /** If the end of the log was lost: the leader epochs from before the loss, as last saved to disk. */
   formerEpochs: readonly EpochEntry[] = [];
   /** An operator has accepted the loss of the records that are missing now. */
   isLossAccepted = false;
   /** Counts the repairs that have changed a segment or the end of the log. */
   repairs = 0;
-  /** Ascending by their first offsets. */
+  /** The damaged ranges, sorted by start offset. */
   #ranges: readonly DamagedRange[] = NO_DAMAGE.ranges;
 
   constructor({ ranges, expectedEnd }: SavedDamage = NO_DAMAGE) {
@@ -85,7 +86,7 @@ export class LogIntegrity implements SavedDamage {
     return this.#ranges;
   }
 
-  /** Whether a repair has work to do inside the log. */
+  /** Whether any offset range of the log still needs repair. */
   get needsRepair(): boolean {
     return this.#ranges.length > 0 &&
       this.#ranges.some((range) => isUnreadable(range) || range.kind === "repaired");
@@ -122,7 +123,7 @@ export class LogIntegrity implements SavedDamage {
     this.#ranges = [...this.#ranges.filter((one) => !joins(one)), joined].sort((a, b) => a.from - b.from);
   }
 
-  /** Takes the offsets of `span` out of the ranges of these kinds. */
+  /** Removes the offsets of `span` from all ranges of the given `kinds`. */
   remove(span: OffsetRange, ...kinds: readonly DamageKind[]): void {
     if (this.#ranges.length === 0) return;
     this.#ranges = this.#ranges.flatMap((range) =>
@@ -141,7 +142,7 @@ export class LogIntegrity implements SavedDamage {
     this.expectedEnd = expectedEnd;
   }
 
-  /** The records below `offset` were deleted, so they need no repair. */
+  /** Called when the records below `offset` were deleted. They no longer need repair. */
   onDeleted(offset: number): void {
     this.remove({ from: 0, to: offset }, "accepted");
     for (const range of this.#ranges) {
@@ -152,8 +153,8 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Accepts the loss: lost ranges are no longer reported, and the repair may give up missing ranges that no live
-   * replica has.
+   * Records that an operator accepts the data loss. Lost ranges are no longer reported. The repair may now declare a
+   * missing range lost if no live replica has it.
    */
   acceptLoss(): void {
     this.#ranges = this.#ranges.map((range) =>

@@ -21,18 +21,21 @@ import { DAMAGE_KINDS, type DamagedRange, type SavedDamage } from "./integrity.t
 
 /** The content of an inventory. */
 export interface Holdings extends SavedDamage {
-  /** Ascending. Each segment ends where the next begins; the last ends where `open` begins. */
+  /** The closed segments, in offset order. Each ends where the next begins, and the last ends where `open` begins. */
   readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
   /**
    * The first segment that is not closed, and the log end offset at the time the file was saved. The data of this
    * segment may not be durable.
    */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
-  /** The segments with aborted transactions. The open segment's checksum is from the last clean stop. */
+  /**
+   * The checksum of the aborted-transaction index of each segment that has one. For the open segment, it is the
+   * checksum at the last clean shutdown.
+   */
   readonly aborted: readonly { readonly baseOffset: number; readonly crc: number }[];
 }
 
-/** In the format of Kafka's checkpoint files, with a word and two numbers on each line. */
+/** Encodes an inventory in the format of Kafka's checkpoint files. Each line has a word and two numbers. */
 function encodeHoldings({ closed, open, aborted, ranges, expectedEnd }: Holdings): Uint8Array {
   return encodeCheckpoint([
     ...closed.map(({ baseOffset, sizeBytes }) => `closed ${baseOffset} ${sizeBytes}`),
@@ -43,7 +46,7 @@ function encodeHoldings({ closed, open, aborted, ranges, expectedEnd }: Holdings
   ]);
 }
 
-/** Throws DecodeError. */
+/** Parses the content of an inventory file. Throws DecodeError. */
 export function decodeHoldings(bytes: Uint8Array): Holdings {
   const closed: Holdings["closed"][number][] = [];
   const aborted: Holdings["aborted"][number][] = [];
@@ -83,7 +86,7 @@ export class Inventory {
     this.#saved = saved;
   }
 
-  /** Whether the file differs from the log by more than appended records. */
+  /** Whether the inventory file is out of date. Appends to the open segment do not count as a change. */
   get isUnsaved(): boolean {
     const { segments, integrity, isRepairable } = this.#log;
     if (!isRepairable) return false;
@@ -98,13 +101,13 @@ export class Inventory {
     return JSON.stringify(hasGrown ? { ...now, open } : now) !== JSON.stringify(saved);
   }
 
-  /** Resolves when the file has the state at the time of the call, durably. Throws DiskError. */
+  /** Saves the inventory. Resolves when the state at the time of the call is durable. Throws DiskError. */
   save(): Promise<void> {
     if (this.#writes === null && !this.isUnsaved) return Promise.resolve();
     return (this.#writes ??= new SharedRuns(() => this.#write())).run();
   }
 
-  /** Like `save`, for a log that gets no more appends. */
+  /** Saves the inventory when the log closes, including the index checksum of the open segment. */
   close(): Promise<void> {
     this.#isClosing = true;
     return this.save();
@@ -120,8 +123,8 @@ export class Inventory {
       this.#saved = holdings;
     } catch (error) {
       if (!(error instanceof DiskError && error.code === "no-space")) throw error;
-      // Retention must work on a full disk, so an inventory that cannot be saved is removed. An inventory with damage
-      // is kept: a stale file may report too much, but a missing file would hide the damage.
+      // The disk is full. Removes the inventory instead of saving it, because retention must still work. An inventory
+      // is kept if the log has damage: a stale file may report too much, but a missing file would hide the damage.
       if (holdings.ranges.length > 0 || holdings.expectedEnd > 0) return;
       disk.remove(path);
       await disk.syncDirectory(directory);

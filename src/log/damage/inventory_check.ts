@@ -5,16 +5,16 @@ import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 import type { DamagedRange } from "./integrity.ts";
 import type { Holdings } from "./inventory.ts";
 
-/** The facts about a log's directory. */
+/** The files and checkpoint values found for a log at startup. */
 export interface FoundFiles {
   /** The names of the directory's files, and a function for a file's size. */
   readonly names: readonly string[];
   readonly sizeOf: (name: string) => number;
-  /** From the checkpoint files. */
+  /** The log start offset, recovery point and leader epochs, as read from the checkpoint files. */
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   readonly epochs: readonly EpochEntry[];
-  /** Whether the operating system has kept everything that was written, synced or not. */
+  /** Whether all written data survived, including unsynced data, because the operating system kept running. */
   readonly isAllWritten: boolean;
 }
 
@@ -25,13 +25,13 @@ export interface InventoryFindings {
   readonly damage: readonly (DamagedRange & { readonly reason: string })[];
   /** The segments below this offset are durable, with their indexes. */
   readonly settledOffset: number;
-  /** The log must reach this offset. */
+  /** The expected minimum log end offset. */
   readonly endOffset: number;
 }
 
 export const NO_FINDINGS: InventoryFindings = { absent: [], damage: [], settledOffset: 0, endOffset: 0 };
 
-/** The sizes of the files with a suffix, by their base offsets. */
+/** Returns the sizes of the files that end in `suffix`, keyed by base offset. */
 function sizesOf({ names, sizeOf }: FoundFiles, suffix: string): Map<number, number> {
   return new Map(names.flatMap((name) => {
     const baseOffset = offsetOfName(name, suffix);
@@ -42,7 +42,7 @@ function sizesOf({ names, sizeOf }: FoundFiles, suffix: string): Map<number, num
 export function checkInventory({ closed, open }: Holdings, found: FoundFiles): InventoryFindings {
   if (open === null) return NO_FINDINGS;
   const segments = sizesOf(found, LOG_SUFFIX);
-  // These were deleted or replaced on purpose.
+  // Segments with a `.deleted` file were deleted or replaced on purpose, so they do not count as damage.
   const deleted = sizesOf(found, LOG_SUFFIX + DELETED_SUFFIX);
   const bases = [...segments.keys()].sort((a, b) => a - b);
   // Reads the first offset from the leader epoch file. If the log start offset is at the beginning of a segment, Kafka
@@ -50,8 +50,8 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
   const firstOffset = Math.min(found.epochs[0]?.startOffset ?? 0, bases[0] ?? Infinity);
   const startOffset = Math.max(found.logStartOffset, firstOffset);
   const later = bases.filter((baseOffset) => baseOffset > open.baseOffset);
-  // Sluice saves the inventory before the recovery point passes a segment. An unlisted segment below the recovery point
-  // therefore means that Kafka, or an older release, has used this log.
+  // Ignores the inventory if an unlisted segment lies below the recovery point. Sluice lists a segment before the
+  // recovery point passes it, so Kafka or an older Sluice release must have used this log.
   if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];

@@ -18,7 +18,7 @@ import { checkSegment, firstDamage, type SegmentFindings } from "./segment_check
 
 /** The minimum read speed within a segment, in bytes per millisecond, so that no file stays open for long. */
 const MIN_BYTES_PER_MS = 4096;
-/** The shortest pause within a segment. */
+/** The shortest throttling pause while one segment is being read. */
 const PAUSE_MS = 100;
 
 /** The longest time between two checks of the logs. */
@@ -42,7 +42,7 @@ export class Scrubber {
   readonly #context: LogContext;
   readonly #directory: LogDirectory;
   #position: Position | null = null;
-  /** How many bytes may be read; negative after a large segment. */
+  /** The read budget in bytes. It grows with time, and is negative after a large segment was read. */
   #creditBytes = 0;
   #creditedMs: number;
 
@@ -75,7 +75,8 @@ export class Scrubber {
     if (options.isStopped()) return;
     const { log, baseOffset } = this.#position;
     await this.#context.disk.writeFileAtomic(path, encodeUtf8(`${log} ${baseOffset}\n`)).catch((error) => {
-      // On a full disk the position is not saved. The next process then only scrubs some segments again.
+      // Ignores a failure to save the position on a full disk. The only effect is that some segments are scrubbed again
+      // after a restart.
       if (!(error instanceof DiskError && error.isPassing)) throw error;
     });
   }
@@ -130,14 +131,14 @@ export class Scrubber {
   }
 }
 
-/** An unreadable position starts a new round. */
+/** Parses the saved scrub position. If it is missing or invalid, scrubbing starts from the beginning. */
 function decodePosition(bytes: Uint8Array | null): Position {
   const [, log = "", baseOffset = "-1"] =
     /^(\S+) (\d+)\s*$/.exec(new TextDecoder().decode(bytes ?? undefined)) ?? [];
   return { log, baseOffset: Number(baseOffset) };
 }
 
-/** Yields each closed segment once, ordered by log name and offset, starting after `last`. */
+/** Yields each closed segment once, ordered by log name and offset. Starts after `last` and wraps around. */
 function* segmentsAfter(logs: readonly PartitionLog[], last: Position) {
   const sorted = logs.toSorted((a, b) => a.name < b.name ? -1 : 1);
   for (const isBehind of [true, false]) {

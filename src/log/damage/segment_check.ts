@@ -8,22 +8,25 @@ import type { Segment } from "../segments/segment.ts";
 import { type OffsetRange, rangeText } from "./integrity.ts";
 import { isPlaceholder } from "./placeholder.ts";
 
-/** The fault of batches with valid checksums that lie where other offsets are missing. */
+/** The fault for batches that have a valid checksum but offsets that do not fit their position in the file. */
 export const WRONG_OFFSET = "a wrong offset";
 
-/** A place between two valid batches, or at either end of the segment, where offsets or batches are not in order. */
+/**
+ * A part of a segment where offsets are missing or bytes are damaged. It lies between two valid batches, or at the
+ * start or end of the segment.
+ */
 export interface Gap extends OffsetRange {
-  /** The bytes in this place. */
+  /** The file positions where the gap starts and ends. */
   readonly position: number;
   readonly endPosition: number;
   /** Why these bytes are damaged; null when the gap has no bytes, as after a compaction. */
   readonly fault: string | null;
 }
 
-/** Consecutive batches with the same leader epoch, for which the log has recorded a different epoch. */
+/** A run of consecutive batches whose leader epoch differs from the epoch in the log's leader epoch cache. */
 export interface OddEpoch extends OffsetRange {
   readonly epoch: number;
-  /** Where the first one begins. */
+  /** The file position of the first batch. */
   readonly position: number;
   readonly batches: number;
 }
@@ -31,14 +34,14 @@ export interface OddEpoch extends OffsetRange {
 export interface SegmentFindings {
   readonly gaps: readonly Gap[];
   readonly oddEpochs: readonly OddEpoch[];
-  /** The offsets that stand for lost records. */
+  /** The offset ranges of placeholder batches, which replace lost records. */
   readonly placeholders: readonly OffsetRange[];
   /** The checksum of the last valid batch; 0 when there is none. */
   readonly lastCrc: number;
 }
 
 export interface SegmentCheckOptions {
-  /** Whether a gap without damaged bytes is of interest. A compacted segment may have millions. */
+  /** Selects which gaps without damaged bytes are reported. A compacted segment may have millions of harmless gaps. */
   readonly isWanted?: (gap: OffsetRange) => boolean;
   /** Called with the position that the check has reached. */
   readonly onProgress?: (position: number) => void;
@@ -98,7 +101,7 @@ export function* checkSegment(
   return { gaps, oddEpochs, placeholders, lastCrc };
 }
 
-/** The first damage that a check has found, for the operator; null when there is none. */
+/** Describes the first damage that a check found, as text for the operator. Returns null if there is none. */
 export function firstDamage({ gaps, oddEpochs: [odd] }: SegmentFindings): string | null {
   const gap = gaps.find(({ fault }) => fault !== null);
   if (gap !== undefined) {

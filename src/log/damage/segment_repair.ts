@@ -18,9 +18,9 @@ import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
 import { placeholderFor } from "./placeholder.ts";
 import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
 
-/** The lookup result for the first offsets of a range, up to `to`. */
+/** The result of looking for a copy of missing batches. It covers the requested range from its start up to `to`. */
 export type Copy =
-  /** Verified batches of this log. There are none where compaction has removed the records. */
+  /** A copy was found and verified. `batches` is empty if compaction has removed the records. */
   | { readonly kind: "found"; readonly to: number; readonly batches: Uint8Array; readonly origin: string }
   /** No copy exists. */
   | { readonly kind: "lost"; readonly to: number }
@@ -32,12 +32,15 @@ export type CopySource = (range: OffsetRange) => Promise<Copy>;
 
 interface RepairOptions {
   readonly source: CopySource;
-  /** True if this is the only replica. No follower reads its leader epochs, so its batches are left unchanged. */
+  /**
+   * True if this is the only replica. A batch with a wrong leader epoch is then left unchanged, because no follower
+   * reads the epochs.
+   */
   readonly isAlone?: boolean;
 }
 
 const COPY_BYTES = 1024 * 1024;
-/** More unsynced data would delay the syncs of other logs. */
+/** The file is synced after this many bytes. A larger backlog would delay the syncs of other logs. */
 const UNSYNCED_BYTES = 8 * COPY_BYTES;
 
 /**
@@ -67,14 +70,17 @@ export async function repairSegments(
   }
 }
 
-/** The missing offsets within a span that are not deleted. */
+/** Returns the missing offset ranges within `span`, without the offsets below the log start offset. */
 function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRange): OffsetRange[] {
   return integrity.within(span, "missing")
     .map(({ from, to }) => ({ from: Math.max(from, span.from, logStartOffset), to: Math.min(to, span.to) }))
     .filter(({ from, to }) => from < to);
 }
 
-/** Whether the source knows about any of these offsets, so that rewriting the segment is worth the cost. */
+/**
+ * Returns true if `source` has a definite result (found or lost) for any of these offsets. Only then is it worth
+ * rewriting the segment.
+ */
 async function hasNews(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
   for (const { from, to } of ranges) {
     for (let offset = from; offset < to;) {
@@ -93,7 +99,7 @@ class SegmentRepair {
   readonly #isAlone: boolean;
   readonly #span: OffsetRange;
   readonly #truncations: number;
-  /** The ranges that have got their batches or a placeholder. */
+  /** The offset ranges that this repair has filled. `origin` is where the copy came from, or null for a placeholder. */
   readonly #filled: (OffsetRange & { readonly origin: string | null })[] = [];
   /** The leader epochs of copied batches for which the log has recorded a different epoch. */
   readonly #epochs: (OffsetRange & { readonly epoch: number })[] = [];
@@ -142,7 +148,10 @@ class SegmentRepair {
     }
   }
 
-  /** A batch with a valid checksum is replaced only if a copy is available. Otherwise it stays, and readers skip it. */
+  /**
+   * Returns true if the gap holds batches with valid checksums but wrong offsets, and no copy exists. Such batches stay
+   * in the file, and their offsets are marked as lost.
+   */
   async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
     if (fault !== WRONG_OFFSET) return false;
     const copy = await this.#source({ from, to });
@@ -161,7 +170,8 @@ class SegmentRepair {
     const { integrity } = log;
     const span = this.#span;
     const isShortened = integrity.within(span, "shortened").length > 0;
-    // Compaction leaves gaps too, but keeps the last batch of a segment.
+    // Decides whether an offset gap means missing records. In a compacted log, a gap is suspicious only at the end of a
+    // segment, because compaction always keeps the last batch.
     const isWanted = (gap: OffsetRange) =>
       integrity.within(gap, "missing").length > 0 ||
       isShortened && (gap.to === span.to || !log.config.cleanupCompact);
@@ -173,9 +183,11 @@ class SegmentRepair {
     const lost = integrity.within(span, "lost");
     integrity.remove(span, "suspect", "shortened", "missing");
     integrity.add({ ...span, kind: "repaired" });
-    // The placeholders are gone, so an operator must have restored the file.
+    // Clears the lost ranges if the segment has no placeholders any more, because an operator must have restored the
+    // file.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
-    // Handles placeholders from an earlier repair that was not recorded because of a crash.
+    // Marks the ranges of placeholders as lost. An earlier repair may have written them and then crashed before it
+    // recorded the loss.
     for (const range of placeholders) {
       if (range.to > log.logStartOffset && known.some((one) => overlaps(one, range))) log.noteLost(range);
     }
@@ -192,8 +204,8 @@ class SegmentRepair {
   }
 
   /**
-   * No checksum covers the leader epoch of a batch. If only one batch differs from the log's recorded epoch, that batch
-   * is wrong. If several differ, the recorded epoch is wrong.
+   * Resolves a mismatch between the leader epoch in batches and in the log's epoch cache. No checksum covers a batch's
+   * epoch. So if only one batch differs, that batch is assumed wrong; if several differ, the cache is.
    */
   *#correctEpoch(odd: OddEpoch): Steps<void> {
     const log = this.#log;
@@ -213,7 +225,7 @@ class SegmentRepair {
 
   *#write(repaired: Segment, gaps: readonly Gap[]): Steps<void> {
     const log = this.#log;
-    // The file may be left over from a failed attempt.
+    // Empties the file, because it may be left over from a failed attempt.
     if (repaired.file().size > 0) repaired.file().truncate(0);
     let position = 0;
     for (const gap of gaps) {
@@ -308,7 +320,7 @@ class SegmentRepair {
     yield repaired.withFile((file) => file.sync());
   }
 
-  /** The new segment is in the log. */
+  /** Records the filled ranges as repaired or lost, after the new segment has replaced the old one. */
   async #noteFilled(): Promise<void> {
     const log = this.#log;
     const { integrity } = log;
@@ -321,7 +333,7 @@ class SegmentRepair {
       if (origin === null) log.noteLost(range);
       else this.#report("repaired", `copied ${rangeText(range)} from ${origin}`);
     }
-    // Removes the rest of a range that begins before the log start offset.
+    // Also clears missing ranges below the log start offset, because deleted records need no repair.
     integrity.onDeleted(log.logStartOffset);
     await log.saveInventory();
   }

@@ -14,7 +14,10 @@ import { rebuildProducers, snapshotsIn } from "../recovery/producer_replay.ts";
 import type { Segment } from "../segments/segment.ts";
 import { TxnIndex } from "../segments/txn_index.ts";
 
-/** Nothing may be appended meanwhile. Throws DiskError. */
+/**
+ * Rebuilds the producer state and aborted-transaction indexes of `log`. The caller must block appends meanwhile. Throws
+ * DiskError.
+ */
 export function* rebuildState(log: PartitionLog, { producers, epochs, state }: LogParts): Steps<void> {
   const { context, directory, integrity, logEndOffset } = log;
   const repaired = integrity.ranges.filter(({ kind }) => kind === "repaired");
@@ -22,7 +25,10 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
   const snapshots = snapshotsIn(context, directory).filter((offset) => offset <= logEndOffset);
   const newest = snapshots.at(-1) ?? 0;
   const onDamage = (reason: string, baseOffset: number) => log.noteDamage(reason, baseOffset);
-  /** Replays from the last snapshot before `unknown`, and gives these segments new indexes. */
+  /**
+   * Replays batches into `into`, starting at the last producer snapshot before the segments in `unknown`. Rebuilds the
+   * aborted-transaction indexes of those segments.
+   */
   function* replay(into: ProducerState, unknown: readonly Segment[], to: number): Steps<void> {
     const before = unknown.map(({ abortedTxns }) => abortedTxns);
     for (const segment of unknown) segment.abortedTxns = null;

@@ -9,7 +9,7 @@ import { type Disk, DiskError } from "../../platform/disk.ts";
 
 const VERSION = "0";
 
-/** The content of a checkpoint file with these entries. */
+/** Encodes `entries` as the content of a checkpoint file. */
 export function encodeCheckpoint(entries: readonly string[]): Uint8Array {
   return encodeUtf8([VERSION, String(entries.length), ...entries, ""].join("\n"));
 }
@@ -44,7 +44,7 @@ export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): str
   return entries;
 }
 
-/** A non-negative whole number in a checkpoint. Throws {@link DecodeError}. */
+/** Parses a non-negative integer of a checkpoint file. Throws {@link DecodeError}. */
 export function checkpointNumber(text: string | undefined): number {
   const value = Number(text);
   if (text === undefined || !/^[0-9]{1,16}$/.test(text) || !Number.isSafeInteger(value)) {

@@ -21,7 +21,7 @@ import {
 import type { Random } from "../../platform/platform.ts";
 import { join } from "./paths.ts";
 
-/** The marks of partition directories that are not in use any more, or not yet. */
+/** The name suffixes of partition directories that are not in use: deleted, future or stray. */
 export type DirectoryMark =
   | typeof DELETE_DIRECTORY_SUFFIX
   | typeof FUTURE_DIRECTORY_SUFFIX
@@ -29,28 +29,34 @@ export type DirectoryMark =
 
 const LONGEST_NAME = 255;
 
-/** The id that makes the name of a marked directory unique. */
+/** Returns a random id that makes the name of a deleted, future or stray directory unique. */
 export function uniqueId(random: Pick<Random, "bytes">): string {
   return toHex(random.bytes(16));
 }
 
-/** The name of a marked directory, as Kafka forms it: `TOPIC-PARTITION.ID-MARK`, with a long topic name truncated. */
+/**
+ * Returns the name for a deleted, future or stray partition directory, in Kafka's format `TOPIC-PARTITION.ID-MARK`. A
+ * long topic name is truncated.
+ */
 export function markedName({ topic, partition }: TopicPartition, id: string, mark: DirectoryMark): string {
   const end = `-${partition}.${id}${mark}`;
   return topic.slice(0, LONGEST_NAME - end.length) + end;
 }
 
-/** Whether a directory has a name that {@link markedName} gives. */
+/** Returns true if `name` has the format of {@link markedName}, with the suffix `mark`. */
 export function isMarked(name: string, mark: DirectoryMark): boolean {
   return name.endsWith(mark) && /^.+\.[0-9a-f]{32}$/.test(name.slice(0, -mark.length));
 }
 
-/** Selects from `names` the log names that a directory may have had before it was marked as deleted or stray. */
+/**
+ * Returns the possible original names of a directory that was renamed as deleted or stray. If the rename truncated the
+ * topic name, the candidates are taken from `names`.
+ */
 export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {
   if (!isMarked(marked, DELETE_DIRECTORY_SUFFIX) && !isMarked(marked, STRAY_DIRECTORY_SUFFIX)) return [];
   const name = marked.slice(0, marked.lastIndexOf("."));
   if (marked.length < LONGEST_NAME) return [name];
-  // The topic name was truncated.
+  // The name has the maximum length, so its topic part may be truncated. Matches the topic by prefix.
   const dash = name.lastIndexOf("-");
   return [...names].filter((one) => one.startsWith(name.slice(0, dash)) && one.endsWith(name.slice(dash)));
 }
@@ -61,8 +67,8 @@ function isFileOfLog(name: string): boolean {
 }
 
 /**
- * The partition whose log is in the directory `name`; null if the directory is not a log. An empty directory counts as
- * a log if `isKnown` returns true, because a crash may have lost its file entries.
+ * Returns the partition whose log is in the directory `name`, or null if the directory is not a log. An empty directory
+ * counts as a log if `isKnown` returns true, because a crash may have lost its files.
  */
 export function partitionIn(
   disk: Disk,
@@ -78,7 +84,7 @@ export function partitionIn(
   return isLog ? partition : null;
 }
 
-/** Null for a directory without read permission. */
+/** Lists a directory. Returns null if read permission is denied. */
 function readableEntries(disk: Disk, path: string): DirectoryEntry[] | null {
   try {
     return disk.list(path);

@@ -9,17 +9,17 @@ export const TXN_INDEX_SUFFIX = ".txnindex";
 export const SNAPSHOT_SUFFIX = ".snapshot";
 /** Appended to the names of a segment's files before they are removed. */
 export const DELETED_SUFFIX = ".deleted";
-/** Segments that compaction is still writing. */
+/** The suffix of segments that compaction is still writing. */
 export const CLEANED_SUFFIX = ".cleaned";
-/** Segments that compaction has written and that are about to take the place of their originals. */
+/** The suffix of compacted segments that are complete and about to replace their originals. */
 export const SWAP_SUFFIX = ".swap";
-/** Records that recovery has cut off a log. */
+/** The suffix of files that keep the bytes that recovery or repair has removed from a log. */
 export const CUT_SUFFIX = ".cut";
 /** Appended to the name of a partition's directory, with a unique id, before the directory is removed. */
 export const DELETE_DIRECTORY_SUFFIX = "-delete";
-/** A replica that is being moved here from another data directory. */
+/** The directory suffix of a replica that is being moved here from another data directory. */
 export const FUTURE_DIRECTORY_SUFFIX = "-future";
-/** A replica that the metadata does not know. */
+/** The directory suffix of a replica that is not in the cluster metadata. */
 export const STRAY_DIRECTORY_SUFFIX = "-stray";
 
 /** The suffixes of all files that belong to a segment. */
@@ -41,12 +41,12 @@ export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 export const RUNNING_MARKER = ".sluice_running";
 /** A file beside the segments of a log that lists the expected segments and the known damage. */
 export const INVENTORY = ".sluice_inventory";
-/** The segment of a data directory that was scrubbed last. */
+/** The file that records which segment of a data directory was scrubbed last. */
 export const SCRUB_POSITION = ".sluice_scrubbed";
 /** Records how far the wall clock has recently jumped ahead. */
 export const RETENTION_CLOCK = ".sluice_retention_clock";
 
-/** `offset` in the 20 digits that segment files and snapshots are named with. */
+/** Formats `offset` as 20 digits, as in the names of segment and snapshot files. */
 export function offsetName(offset: number): string {
   return String(offset).padStart(20, "0");
 }
@@ -56,7 +56,10 @@ export function offsetPath(directory: string, offset: number, suffix: string): s
   return join(directory, offsetName(offset) + suffix);
 }
 
-/** The offset in a file name made by {@link offsetName} and `suffix`, or null when it is another kind of name. */
+/**
+ * Parses the offset from a file name that consists of digits and `suffix`; see {@link offsetName}. Returns null for
+ * other names.
+ */
 export function offsetOfName(name: string, suffix: string): number | null {
   if (!name.endsWith(suffix)) return null;
   const digits = name.slice(0, name.length - suffix.length);
@@ -87,7 +90,7 @@ export function parsePartitionDirectoryName(name: string): TopicPartition | null
 export const MOVED_MARKER = ".moved";
 
 /**
- * Marks the directory of a log that reuses an earlier log's name, while the checkpoint files may still refer to the
- * earlier log.
+ * A marker file in the directory of a log that has the same name as an earlier log. It exists while the checkpoint
+ * files may still hold offsets of the earlier log.
  */
 export const NAMESAKE_MARKER = ".namesake";

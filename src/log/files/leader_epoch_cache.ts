@@ -21,11 +21,11 @@ export interface EpochEnd {
 /** The result for an unknown epoch. */
 const UNKNOWN_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 };
 
-/** The read-only view of the epochs, for all parts except the log itself. */
+/** A read-only view of a log's leader epoch cache. Only the log itself changes the cache. */
 export type KnownEpochs = Pick<LeaderEpochCache, "entries" | "latestEpoch" | "endOffsetFor" | "epochAt">;
 
 export class LeaderEpochCache {
-  /** Ascending in both. */
+  /** Sorted in ascending order of both epoch and start offset. */
   #entries: EpochEntry[];
   /** The entries in the file. */
   #saved: readonly EpochEntry[];
@@ -35,7 +35,7 @@ export class LeaderEpochCache {
     this.#saved = entries;
   }
 
-  /** To be called when entries are written to the file, by default the current ones. */
+  /** Records that `entries` (by default the current entries) were written to the checkpoint file. */
   noteSaved(entries: readonly EpochEntry[] = this.#entries.slice()): void {
     this.#saved = entries;
   }
@@ -94,7 +94,10 @@ export class LeaderEpochCache {
     this.assign(epoch, baseOffset);
   }
 
-  /** Records the epoch of some batches inside the log, unless it is later than the epochs that follow them. */
+  /**
+   * Sets the epoch of the offsets from `from` up to `to`, in the middle of the log. Does nothing if an entry after that
+   * range has a lower epoch.
+   */
   correct({ epoch, from, to }: { readonly epoch: number; readonly from: number; readonly to: number }): void {
     const following = { epoch: this.epochAt(to), startOffset: to };
     const later = this.#entries.filter(({ startOffset }) => startOffset > to);
@@ -105,8 +108,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Adds entries before the known entries, unless the added entries are newer. If an epoch is in both lists, the added
-   * entry sets its start offset.
+   * Inserts `entries` before the existing entries. Does nothing if their last epoch is newer than the first existing
+   * one. If an epoch is in both lists, the start offset from `entries` is used.
    */
   prepend(entries: readonly EpochEntry[]): void {
     const known = this.#entries;
@@ -116,8 +119,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * The largest known epoch at or below `requestedEpoch`, and the offset after its last record. The latest epoch ends
-   * where the log ends.
+   * Returns the largest known epoch at or below `requestedEpoch`, and that epoch's end offset. The latest epoch ends at
+   * `logEndOffset`.
    */
   endOffsetFor(requestedEpoch: number, logEndOffset: number): EpochEnd {
     const entries = this.#entries;

@@ -1,7 +1,7 @@
 /**
- * The disk interface for one log. A deleted log's name can be reused at once, while its flush, truncation or compaction
- * may still be waiting for the disk. This wrapper stops those operations from touching the files of the next log with
- * that name. It also hides a temporary rename of the log's directory, which happens when another log has the same name.
+ * A wrapper around the disk for one log. After a log is deleted, a new log can take its name at once, while a flush,
+ * truncation or compaction of the old log is still running. The wrapper keeps these operations away from the new log's
+ * files. It also redirects paths while the log's directory has a temporary name because of a name conflict.
  */
 
 import {
@@ -24,7 +24,7 @@ export class LogDisk implements Disk {
   readonly #disk: Disk;
   #isGone = false;
   #alias: Alias | null = null;
-  /** Running operations that have already resolved their paths. */
+  /** The number of running asynchronous operations. Renaming the directory would invalidate their paths. */
   #pending = 0;
 
   constructor(disk: Disk) {
@@ -32,15 +32,15 @@ export class LogDisk implements Disk {
   }
 
   /**
-   * Renames the log's directory permanently. From now on all operations fail as if the directory were deleted. Throws
-   * DiskError.
+   * Renames the log's directory to `target` when the log is deleted. All later operations fail as if the directory did
+   * not exist. Throws DiskError.
    */
   end(known: string, target: string): void {
     this.#isGone = true;
     this.#disk.rename(this.#real(known), target);
   }
 
-  /** Whether the log's directory can be renamed, because no running operation would fail. */
+  /** True if no asynchronous operation is running, so that the log's directory can be renamed safely. */
   get isQuiet(): boolean {
     return this.#pending === 0;
   }
@@ -54,18 +54,21 @@ export class LogDisk implements Disk {
     }
   }
 
-  /** Renames the directory that the log knows as `known`. Open files stay open. Throws DiskError. */
+  /**
+   * Renames the log's directory to `real` on disk, while the log keeps using the path `known`. Open files stay open.
+   * Throws DiskError.
+   */
   renameTo(known: string, real: string): void {
     this.#disk.rename(this.#real(known), real);
     this.keepAt(known, real);
   }
 
-  /** The directory that the log calls `known` is `real`. */
+  /** Redirects all paths under `known` to the directory `real`. */
   keepAt(known: string, real: string): void {
     this.#alias = known === real ? null : { known, real };
   }
 
-  /** The real path on the disk. */
+  /** Translates a path that the log uses into the actual path on disk. */
   #real(path: string): string {
     const alias = this.#alias;
     if (alias === null || !path.startsWith(alias.known)) return path;
@@ -73,7 +76,7 @@ export class LogDisk implements Disk {
     return rest === "" || rest.startsWith("/") ? alias.real + rest : path;
   }
 
-  /** Throws DiskError once the log is deleted. */
+  /** Returns the actual path on disk. Throws DiskError if the log was deleted. */
   #at(path: string): string {
     if (this.#isGone) throw new DiskError("not-found", path, `use ${path}: the log was deleted`);
     return this.#real(path);

@@ -5,12 +5,14 @@ import { DecodeError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
 import { parseUuid } from "../../core/bytes/uuid.ts";
 
-/** The content of the file. */
+/** Encodes the content of `partition.metadata`. */
 export function encodePartitionMetadata(topicId: Uuid): Uint8Array {
   return encodeUtf8(`version: 0\ntopic_id: ${topicId}`);
 }
 
-/** The topic id in the content of the file. Throws {@link DecodeError} when it is damaged. */
+/**
+ * Parses the topic id from the content of `partition.metadata`. Throws {@link DecodeError} if the content is damaged.
+ */
 export function decodePartitionMetadata(bytes: Uint8Array): Uuid {
   const text = new TextDecoder().decode(bytes);
   const match = /^version: 0\s*\ntopic_id: (\S+)\s*$/.exec(text);

@@ -1,6 +1,6 @@
-/** Paths under a data directory. Both separators of the platforms we run on accept "/". */
+/** Helpers for paths under a data directory. They use "/" as the separator, which all supported platforms accept. */
 
-/** `name` in `directory`. */
+/** Returns the path of `name` in `directory`. */
 export function join(directory: string, name: string): string {
   return directory.endsWith("/") ? directory + name : `${directory}/${name}`;
 }

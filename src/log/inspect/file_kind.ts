@@ -23,7 +23,7 @@ import {
 } from "../files/file_names.ts";
 import { baseName, parentOf } from "../files/paths.ts";
 
-/** The records of Kafka's format step, in the form of a metadata snapshot. */
+/** The file that Kafka writes when storage is formatted. It has the format of a metadata snapshot. */
 export const BOOTSTRAP_SNAPSHOT = "bootstrap.checkpoint";
 
 export type FileKind =
@@ -37,7 +37,7 @@ export type FileKind =
    * a segment.
    */
   | "metadata-snapshot"
-  /** Offsets by partition. */
+  /** A checkpoint file with one offset per partition. */
   | "offset-checkpoint"
   /** `leader-epoch-checkpoint`. */
   | "epoch-checkpoint"
@@ -77,7 +77,7 @@ const kindOfName: Readonly<Record<string, FileKind>> = {
   "quorum-state": "quorum-state",
 };
 
-/** The kind of a file; null when neither Kafka nor Sluice gives files that name. */
+/** Identifies a file by its path. Returns null if neither Kafka nor Sluice uses such a file name. */
 export function knownFile(path: string): KnownFile | null {
   const name = withoutState(baseName(path));
   const partition = partitionOfDirectory(baseName(parentOf(path)));
@@ -102,7 +102,7 @@ function withoutState(name: string): string {
   return name;
 }
 
-/** The partition of a directory, also of one that is being moved or removed. */
+/** Parses the partition from a directory name, ignoring a `-delete`, `-future` or `-stray` suffix. */
 function partitionOfDirectory(name: string): TopicPartition | null {
   return parsePartitionDirectoryName(name.replace(/\.[0-9a-zA-Z_-]+-(delete|future|stray)$/, ""));
 }

@@ -8,7 +8,7 @@ export interface Finding {
   /** "note" means that a broker repairs the problem itself and no data is lost. */
   readonly severity: "damage" | "note";
   readonly path: string;
-  /** In bytes; null when a position does not apply. */
+  /** The byte position of the problem in the file; null if the problem has no position. */
   readonly position: number | null;
   readonly message: string;
 }
@@ -24,7 +24,7 @@ export interface VerifyCounts {
   records: number;
 }
 
-/** Where findings and counts go. */
+/** Collects the findings and counts of a verification. */
 export class VerifyReport {
   readonly counts: VerifyCounts;
   damages = 0;

@@ -8,14 +8,17 @@ import type { OffsetIndexEntry, TimeIndexEntry, TxnIndexEntry } from "./index_en
 export interface IndexCheck {
   /** The next batch of the segment and its position in the file. */
   onBatch(batch: BatchView, position: number): void;
-  /** There are no more batches. */
+  /** Called after the last batch of the segment. */
   onEnd(): void;
 }
 
 /** Called with the number of a wrong entry and the reason. */
 export type OnWrongEntry = (entry: number, what: string) => void;
 
-/** Checks the offset index: each entry must be the position of a batch from which a search finds the entry's offset. */
+/**
+ * Checks an offset index. Each entry must point to the start of a batch, and that batch must not begin after the
+ * entry's offset.
+ */
 export function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
   let next = 0;
   let lastOffset = -1;
@@ -45,11 +48,12 @@ export function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: 
   };
 }
 
-/** Each entry has the largest timestamp up to its offset. */
+/** Checks a time index. Each entry must hold the largest timestamp of all batches up to the entry's offset. */
 export function checkTimeIndex(entries: readonly TimeIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
   let next = 0;
   let largest: Long = -1;
-  // Kafka also indexes batches that compaction has left without records; Sluice does not.
+  // The largest timestamp without counting empty batches. Both maxima are accepted, because Kafka indexes batches that
+  // compaction has emptied and Sluice does not.
   let largestOfRecords: Long = -1;
   const compare = ({ timestamp, offset }: TimeIndexEntry) => {
     if (timestamp !== largest && timestamp !== largestOfRecords) {
@@ -72,7 +76,7 @@ export function checkTimeIndex(entries: readonly TimeIndexEntry[], onWrong: OnWr
   };
 }
 
-/** Each aborted transaction ends in a marker of its producer. */
+/** Checks a transaction index. Each entry's last offset must be a transaction marker of the entry's producer. */
 export function checkTxnIndex(entries: readonly TxnIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
   let next = 0;
   const missing = ({ producerId, lastOffset }: TxnIndexEntry) =>

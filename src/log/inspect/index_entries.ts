@@ -16,7 +16,7 @@ export interface OffsetIndexEntry {
 }
 
 export interface TimeIndexEntry {
-  /** Unix milliseconds: no record up to {@link offset} is later. */
+  /** The largest timestamp of all records up to {@link offset}, in Unix milliseconds. */
   readonly timestamp: Long;
   readonly offset: number;
 }
@@ -25,7 +25,7 @@ export interface TimeIndexEntry {
 export interface TxnIndexEntry {
   readonly producerId: Long;
   readonly firstOffset: number;
-  /** The offset of the marker that ends it. */
+  /** The offset of the transaction's abort marker. */
   readonly lastOffset: number;
   readonly lastStableOffset: number;
 }
@@ -35,15 +35,15 @@ export interface IndexEntries<Entry> {
   readonly entries: readonly Entry[];
   /** The first damage; the entries after it are omitted. */
   readonly damage: Damage | null;
-  /** Zeros at the end: space that a running or crashed broker preallocated for more entries. */
+  /** The number of trailing zero bytes. A running or crashed broker preallocated this space for more entries. */
   readonly unusedBytes: number;
 }
 
 interface Layout<Entry> {
   readonly entryBytes: number;
-  /** Throws DecodeError. */
+  /** Reads one entry. Throws DecodeError. */
   read(reader: ByteReader): Entry;
-  /** The fault of an entry, or null; `before` is the previous entry. */
+  /** Returns what is wrong with `entry`, or null if it is valid. `before` is the previous entry. */
   check(entry: Entry, before: Entry | undefined): string | null;
 }
 
@@ -68,7 +68,10 @@ function read<Entry>(bytes: Uint8Array, layout: Layout<Entry>): IndexEntries<Ent
   return { entries, unusedBytes, damage: null };
 }
 
-/** Where the trailing zeros begin, aligned to an entry. A single all-zero entry counts as a real entry. */
+/**
+ * Returns the length of the index without its trailing zeros, rounded up to a whole entry. If the file has only one
+ * entry, that entry counts even if it is all zeros.
+ */
 function usedBytes(bytes: Uint8Array, entryBytes: number): number {
   if (bytes.length <= entryBytes) return bytes.length;
   let end = bytes.length;

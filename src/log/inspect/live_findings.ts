@@ -7,10 +7,13 @@ import { type Finding, VerifyReport } from "./finding.ts";
 
 /** How many times a problem must be found to count as confirmed. */
 const CONFIRMATIONS = 3;
-/** Longer than a broker takes to replace the files of a segment. */
+/** The pause between two checks. It is longer than a broker needs to replace the files of a segment. */
 const PAUSE_MS = 300;
 
-/** Verifies a file, and repeats that while it looks damaged; reports the findings of each attempt. */
+/**
+ * Runs `verify`, and repeats it if it finds damage. Reports only the damage that every attempt found, and the notes of
+ * the first attempt.
+ */
 export async function reportConfirmed(
   report: VerifyReport,
   sleep: (ms: number) => Promise<void>,

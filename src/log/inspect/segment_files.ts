@@ -1,10 +1,10 @@
-/** The source of a verification: the files of a disk, or the objects of a store. */
+/** The file interface that verification reads from. It works for files on a disk and for objects in an object store. */
 
 import type { DiskFile } from "../../platform/disk.ts";
 
 export type ReadableFile = Pick<DiskFile, "size" | "read" | "close">;
 
-/** All failures are `DiskError`. */
+/** Read access to the files of segments. The methods throw only `DiskError`. */
 export interface SegmentFiles {
   open(path: string, options: { readonly readOnly: true }): ReadableFile;
   exists(path: string): boolean;

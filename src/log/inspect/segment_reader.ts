@@ -25,7 +25,7 @@ const MAX_HELD_BYTES = 128 * 1024 * 1024;
 
 /** A damaged place in a file. */
 export interface Damage {
-  /** In the file. */
+  /** The byte position of the damage in the file. */
   readonly position: number;
   readonly what: string;
 }
@@ -55,15 +55,18 @@ export class SegmentReader {
   readonly #file: ReadableFile;
   readonly #to: number;
   readonly #onDamage: (damage: Damage) => void;
-  /** The first half has room for the partial batch at the end of the previous chunk. */
+  /**
+   * The read buffer. New chunks go into its second half. The first half takes the incomplete batch left over from the
+   * previous chunk.
+   */
   #window = new Uint8Array(2 * CHUNK_BYTES);
   #spare = new Uint8Array(2 * CHUNK_BYTES);
-  /** The bytes of the window that are still to be taken. */
+  /** The start and end of the unprocessed bytes in the read buffer. */
   #from = CHUNK_BYTES;
   #until = CHUNK_BYTES;
-  /** The position in the file of the window's end. */
+  /** The file position that corresponds to the end of the buffered bytes. */
   #fileAt = 0;
-  /** A chunk that is being read into the second half of the spare window. */
+  /** The pending read-ahead, which reads the next chunk into the second half of `#spare`. */
   #ahead: Promise<number> | null = null;
   #large: LargeBatch | null = null;
   /** The buffer for large batches, reused for each one. */
@@ -99,7 +102,7 @@ export class SegmentReader {
     return false;
   }
 
-  /** Reads on; false at the end. Throws DiskError. */
+  /** Reads more of the file into the buffer. Returns false at the end. Throws DiskError. */
   async more(): Promise<boolean> {
     if (this.#stopped) return false;
     const held = this.#until - this.#from;
@@ -188,7 +191,10 @@ export class SegmentReader {
   }
 }
 
-/** Describes the fault of a batch with a readable header; when the header itself is damaged, this is only a hint. */
+/**
+ * Describes the fault of a batch, with the size and offsets from its header. These values may be wrong if the header
+ * itself is damaged.
+ */
 function describe(fault: BatchFault, bytes: Uint8Array, at: number): string {
   const batch = new BatchView(bytes, at);
   const { baseOffset, lastOffset, sizeBytes } = batch;

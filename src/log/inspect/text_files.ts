@@ -1,4 +1,4 @@
-/** The small files of text in a data directory, each as names and values. */
+/** Parses the small text files of a data directory into names and values. */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
@@ -43,7 +43,7 @@ function epochEntries(bytes: Uint8Array): TextEntry[] {
   });
 }
 
-/** Java's properties, as far as Kafka's own files use them. */
+/** Parses the subset of Java's properties format that Kafka's own files use. */
 function properties(bytes: Uint8Array): TextEntry {
   const entries: Record<string, string> = {};
   for (const line of decodeUtf8(bytes, 0, bytes.length).split(/\r?\n/)) {

@@ -24,7 +24,7 @@ import { type PartitionFacts, verifyMetadataSnapshot, verifyPartition } from "./
 export interface VerifyOptions {
   readonly disk: Disk;
   readonly report: VerifyReport;
-  /** A broker uses the directory now. */
+  /** True if a running broker is using the directory. */
   readonly isLive: boolean;
   /** Decompress and read the records too. */
   readonly deep: boolean;
@@ -35,18 +35,22 @@ export interface VerifyOptions {
 /** The partitions and files to verify. */
 export interface VerifyPlan {
   readonly dataDirectory: string;
-  /** The paths of partitions. */
+  /** The paths of the partition directories. */
   readonly partitions: readonly string[];
   /** False if only one partition is verified. The other files of the data directory are then skipped. */
   readonly isWhole: boolean;
 }
 
 /**
- * The metadata log is a special case: it tracks its durable data itself, and its quorum tracks the committed records.
+ * The directory of the metadata log. Its recovery point is not checked, because this log tracks its durable offset
+ * itself, and its quorum tracks the commits.
  */
 const METADATA_DIRECTORY = "__cluster_metadata-0";
 
-/** The plan for a directory; null when it is neither a data directory nor a partition's. Throws DiskError. */
+/**
+ * Finds what to verify under `path`. Returns null if it is neither a data directory nor a partition directory. Throws
+ * DiskError.
+ */
 export function planVerification(disk: Disk, path: string): VerifyPlan | null {
   const entries = disk.list(path);
   if (hasSegments(entries)) {
@@ -100,7 +104,10 @@ async function verifyLive(plan: VerifyPlan, options: VerifyOptions): Promise<voi
   }
 }
 
-/** The size of the segments of a partition; files that have just been removed count as empty. */
+/**
+ * Returns the total size of a partition's segment files. Returns 0 if they cannot be read, for example because they
+ * were just removed.
+ */
 function segmentBytes(disk: Disk, directory: string): number {
   try {
     return disk.list(directory)
@@ -126,7 +133,10 @@ async function verifySmallFiles(directory: string, options: VerifyOptions): Prom
   }
 }
 
-/** Reports logs that no broker opens. They use disk space, and somebody may be missing their data. */
+/**
+ * Reports stray and future directories. The broker does not serve them, but they use disk space and may hold data that
+ * somebody needs.
+ */
 function noteUnused(path: string, report: VerifyReport): void {
   const name = baseName(path);
   if (isMarked(name, STRAY_DIRECTORY_SUFFIX)) {
@@ -139,7 +149,7 @@ function noteUnused(path: string, report: VerifyReport): void {
   }
 }
 
-/** The entries of a checkpoint; empty when it is damaged, which is reported elsewhere. */
+/** Reads an offset checkpoint file. Returns no entries if the file is damaged; another check reports the damage. */
 function soundCheckpoint(disk: Disk, path: string): OffsetsByPartition {
   try {
     return readOffsetCheckpoint(disk, path);
@@ -148,7 +158,7 @@ function soundCheckpoint(disk: Disk, path: string): OffsetsByPartition {
   }
 }
 
-/** The checkpoint entries of each partition, by the name of its directory. */
+/** Reads the checkpoint files, and returns a function that looks up a partition's offsets by its directory name. */
 function partitionFacts(
   directory: string,
   { disk, isLive }: VerifyOptions,

@@ -26,13 +26,13 @@ import { SegmentReader } from "./segment_reader.ts";
 import { textEntries } from "./text_files.ts";
 import { verifySegment } from "./verify_segment.ts";
 
-/** The facts about a partition in the checkpoints of its data directory. */
+/** What the checkpoint files and markers of the data directory say about one partition. */
 export interface PartitionFacts {
   /** A broker uses the directory now: the last segment may change while it is read. */
   readonly isLive: boolean;
   /** The last broker did not stop cleanly, so records after the recovery point may be torn. */
   readonly isUnclean: boolean;
-  /** From the checkpoints; undefined when they have no entry. */
+  /** The offsets from the checkpoint files. Each is undefined if its file has no entry for the partition. */
   readonly recoveryPoint: number | undefined;
   readonly logStartOffset: number | undefined;
   readonly highWatermark: number | undefined;
@@ -73,7 +73,7 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
   }
 }
 
-/** Reads the text files, and returns the entries of the epoch checkpoint. */
+/** Verifies the partition's small text files, and returns the entries of `leader-epoch-checkpoint`. */
 function smallFiles(
   { disk, report, directory }: VerifyPartitionOptions,
   names: readonly string[],
@@ -96,8 +96,8 @@ async function verifySegments(
   epochs: readonly EpochEntry[],
 ): Promise<number | null> {
   const { disk, report, directory, deep, isLive, recoveryPoint = 0 } = options;
-  // A broker records a compaction only when it is done, and removes the old files later. So those files also count as a
-  // sign of compaction.
+  // On a running broker, treats `.cleaned`, `.swap` and `.deleted` files as a sign of compaction too. The cleaner
+  // checkpoint is updated only after a pass has ended.
   const isCompacted = options.isCompacted ||
     isLive && names.some((name) => /\.(cleaned|swap|deleted)$/.test(name));
   const bases = names.map((name) => offsetOfName(name, LOG_SUFFIX)).filter((offset) => offset !== null)
@@ -110,7 +110,8 @@ async function verifySegments(
       report.damage(path, `offsets ${nextOffset} to ${baseOffset - 1} are missing before it`);
     }
     const next = bases[index + 1];
-    // Compaction replaces segments and their indexes while a broker runs, one file after the other.
+    // Decides whether the segment's end and indexes may be incomplete. On a running broker this includes compacted
+    // logs, because compaction replaces a segment and its indexes one file at a time.
     const isUnfinished = (isLive && (next === undefined || isCompacted)) ||
       (options.isUnclean && (next === undefined || next > recoveryPoint));
     const found = await verifySegment({
@@ -185,7 +186,9 @@ function verifySnapshot({ disk, report }: VerifyPartitionOptions, path: string):
   }
 }
 
-/** A snapshot of the metadata log consists of valid batches between a header and a footer (KIP-630). */
+/**
+ * Verifies a snapshot of the metadata log. It must consist of valid batches between a header and a footer (KIP-630).
+ */
 export async function verifyMetadataSnapshot(
   { disk, report }: { readonly disk: Pick<SegmentFiles, "open">; readonly report: VerifyReport },
   path: string,

@@ -38,9 +38,9 @@ export interface VerifySegmentOptions {
   readonly report: VerifyReport;
   readonly directory: string;
   readonly baseOffset: number;
-  /** No batch may begin before this. */
+  /** The lowest offset at which a batch of this segment may begin. */
   readonly nextOffset: number;
-  /** Where the first segment begins. */
+  /** The base offset of the log's first segment. */
   readonly firstOffset: number;
   /** Where the next segment begins; undefined when there is none. */
   readonly endOffset: number | undefined;
@@ -64,7 +64,7 @@ export interface VerifiedSegment {
    * gap.
    */
   readonly gapAt: number | null;
-  /** The last batches are invalid, so the following data cannot be compared. */
+  /** True if invalid batches were found. `nextOffset` is then unreliable, and is not compared with the next segment. */
   readonly isCut: boolean;
 }
 
@@ -94,12 +94,15 @@ class Verification {
   #nextOffset: number;
   #gapAt: number | null = null;
   #isCut = false;
-  /** No batch reaches it. */
+  /** The exclusive upper limit for offsets in this segment. */
   readonly #endOffset: number;
   /** The previous batch, if there was an offset gap before it. The gap begins at `from`. */
   #early: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null = null;
   readonly #misplaced = new MisplacedBatches();
-  /** The findings; `isElsewhere` when the log may have these offsets in another segment. */
+  /**
+   * Misplaced batches that are not reported yet. `isElsewhere` is true if the log may have the same offsets in another
+   * segment.
+   */
   readonly #oddities: (Damage & { readonly isElsewhere: boolean })[] = [];
   /** The index of the epoch entry that applies to the current offset. */
   #epoch = -1;
@@ -121,7 +124,8 @@ class Verification {
       counts.bytes = before + reader.readBytes;
     } while (await reader.more());
     counts.bytes = before + size;
-    // A missing end of the log is not detected here. A separate check detects it from the high watermark.
+    // Reports the remaining misplaced batches. Records missing from the end of the log are not detected here, but by a
+    // later comparison with the high watermark.
     this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
     // Skips the final index checks after damage, because the indexes may correctly refer to batches beyond the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
@@ -148,7 +152,8 @@ class Verification {
     report.counts.batches++;
     const isRead = isWhole && (this.#options.deep || batch.isWrapper);
     const readCount = isRead ? this.#readRecords(batch, position) : 0;
-    // The header of a compressed message does not contain the number of messages inside.
+    // Counts the records. A compressed legacy message (magic 0 or 1) has no count in its header, so the decoded count
+    // is used.
     report.counts.records += isRead && batch.isWrapper ? readCount : recordsCount;
     this.#checkEarly(baseOffset);
     if (isMisplaced(batch, { from: this.#nextOffset, to: this.#endOffset }, null)) {
@@ -173,7 +178,10 @@ class Verification {
     for (const check of this.#checks) check.onBatch(batch, position);
   }
 
-  /** A batch that left a gap is itself misplaced if the next batch fits into that gap. */
+  /**
+   * Rechecks the previous batch if there was an offset gap before it. If the current batch fits into that gap, the
+   * previous batch is the misplaced one.
+   */
   #checkEarly(followingOffset: number): void {
     if (this.#early === null) return;
     const { batch, position, from } = this.#early;
@@ -193,8 +201,8 @@ class Verification {
   }
 
   /**
-   * Reports the misplaced batches, and whether records are missing there. `to` is the offset at which the next
-   * correctly placed batch begins.
+   * Reports the collected misplaced batches: as damage if records may be missing, otherwise as notes. `to` is the first
+   * offset of the next correctly placed batch.
    */
   #tellMisplaced(to: number): void {
     const { report } = this.#options;
@@ -223,7 +231,7 @@ class Verification {
     );
   }
 
-  /** Returns how many records can be read. */
+  /** Decodes the records of `batch`, and returns how many were readable. Reports a decoding error as damage. */
   #readRecords(batch: BatchView, position: number): number {
     let count = 0;
     try {
@@ -273,7 +281,7 @@ function indexCheck<Entry>(
   if (found.damage !== null) report.damage(path, found.damage.what, found.damage.position);
   let isTold = false;
   return check(found.entries, (entry, what) => {
-    // One wrong entry is enough to distrust the index.
+    // Reports only the first wrong entry, because one is enough to show that the index is corrupt.
     if (!isTold) report.damage(path, what, entry * entryBytes);
     isTold = true;
   });

@@ -1,4 +1,7 @@
-/** The logs of the last process in the data directories, by partition. None is open yet. */
+/**
+ * Finds the logs that the previous process left in the data directories, and groups them by partition. It does not open
+ * them.
+ */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DirectoryLock, Disk } from "../../platform/disk.ts";
@@ -15,7 +18,7 @@ import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
 import { partitionOfFuture } from "../moves/future_logs.ts";
 import { join, parentOf } from "../files/paths.ts";
 
-/** How the last process ended: it closed its logs, was killed, or went down with the operating system. */
+/** How the previous process ended: with a clean shutdown, by a kill, or in an unknown way such as a power cut. */
 export type LastEnd = "closed" | "killed" | "unknown";
 
 /** A directory with a log, or with a copy that was being moved to another data directory. */
@@ -30,15 +33,18 @@ export interface FoundLog {
 
 /** Everything found on disk for a partition. */
 export interface FoundPartition extends TopicPartition {
-  /** The name of its log. */
+  /** The name of the partition's log: `topic-partition`. */
   readonly name: string;
-  /** There can be more than one if the process was killed at the very end of a move. */
+  /**
+   * The partition's log directories. There can be two if the process was killed at the very end of a move between data
+   * directories.
+   */
   readonly logs: FoundLog[];
   readonly copies: FoundLog[];
 }
 
 export interface SearchOptions {
-  /** Logs in the directories that belong to someone else: `__cluster_metadata`. */
+  /** Returns true for logs that another component manages, such as `__cluster_metadata`. These logs are skipped. */
   readonly isForeign?: (partition: TopicPartition) => boolean;
   /** False when the caller holds the locks of the directories. */
   readonly lock?: boolean;
@@ -63,8 +69,8 @@ export class LogSearch {
   }
 
   /**
-   * Adds the logs in a directory. Returns the epoch of the last broker that used the directory, provided that all data
-   * that it wrote is present; otherwise -1. Throws DiskError, with "locked" if another process uses the directory.
+   * Scans a data directory and records its logs. Returns the epoch of the previous broker process if all its data is
+   * still present; otherwise -1. Throws DiskError, with code "locked" if another process uses the directory.
    */
   *look(directory: LogDirectory): Steps<number> {
     const { disk } = this.#context;
@@ -92,7 +98,8 @@ export class LogSearch {
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
       const saved = savedOf(name);
-      // A power cut may lose a new directory with its records, unless they were flushed.
+      // After a possible power cut, expects only the flushed records. A power cut can lose a new directory whose
+      // records were never flushed.
       const highWatermark = lastEnd === "unknown"
         ? Math.min(saved.highWatermark, saved.recoveryPoint)
         : saved.highWatermark;
@@ -105,7 +112,7 @@ export class LogSearch {
     return closedEpoch ?? killedEpoch ?? -1;
   }
 
-  /** The entries of a log in the checkpoint files, and whether there are any. */
+  /** Reads the four checkpoint files, and returns lookups for the entries of a log. */
   #readCheckpoints(directory: LogDirectory) {
     const { report } = this.#context;
     const recoveryPoints = directory.readCheckpoint("recoveryPoints", report);
@@ -158,6 +165,6 @@ async function makeDurableDirectory(disk: Disk, path: string): Promise<void> {
   for (let each = path; !disk.exists(each); each = parentOf(each)) created.push(each);
   disk.makeDirectory(path);
   for (const each of created) await disk.syncDirectory(parentOf(each));
-  // The names of logs that were created before the last stop may not be durable yet.
+  // Syncs the data directory itself, because log directories that the previous process created may not be durable yet.
   await disk.syncDirectory(path);
 }

@@ -1,6 +1,7 @@
 /**
- * Opens the log of a partition from the files that the last process left. There is usually one directory, but a kill at
- * the very end of a move leaves two. There may also be a copy that was being moved to another data directory.
+ * Opens the log of a partition from the files that the previous process left. A partition usually has one directory,
+ * but a kill at the very end of a move between data directories leaves two. There may also be an unfinished copy from
+ * such a move.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -23,7 +24,7 @@ export interface LogOpenerParts {
   readonly scheduler: LogScheduler;
   /** The configuration of a topic's logs, as far as it is known when the logs are opened. */
   readonly configOf: (topic: string) => LogConfig;
-  /** Called when a log has lost more data than the way the process ended can explain. */
+  /** Called when a log has lost more data than a kill or power cut of the previous process can explain. */
   readonly onLoss: () => void;
 }
 
@@ -43,8 +44,9 @@ export class LogOpener {
   }
 
   /**
-   * Opens the log of a partition. Returns a function that adds the log to the open logs, where retention finds it. This
-   * lets the caller add the log and set its topic's configuration in the same turn. Throws DiskError.
+   * Opens the log of a partition, and returns a function that registers it as open. Retention sees the log only after
+   * that call. So the caller can register the log and set its topic configuration in one synchronous step. Throws
+   * DiskError.
    */
   *open(found: FoundPartition): Steps<() => void> {
     const opened: Opened[] = [];
@@ -69,19 +71,21 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // If the log has moved away, the checkpoints in this directory may belong to a copy that was moving back here.
+    // Ignores the saved offsets of a log that has already moved to another data directory. They may belong to a copy
+    // that was being moved back.
     const isLeft = found.logs.length > 1 && disk.exists(join(path, MOVED_MARKER));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
       config: this.#parts.configOf(found.topic),
-      // A replica that lost records must not count as in sync, no matter how the process stopped.
+      // Removes the running marker after a data loss, because a replica that lost records must not count as in sync.
       onLoss: () => {
         this.#parts.onLoss();
         directory.removeRunningMarker();
       },
     });
-    // Otherwise the next start would read the offsets in the checkpoint files as a sign of missing records.
+    // Marks the saved high watermark for rewriting if it is beyond the log end. Otherwise the next start would take it
+    // as a sign of missing records.
     if (one.saved.highWatermark > log.logEndOffset) directory.isHighWatermarkAhead = true;
     if (log.isShort) {
       directory.unopened.set(name, log);
@@ -113,7 +117,10 @@ export class LogOpener {
     if (isNamesake) void scheduler.forLog(log, () => directory.endNamesake(log));
   }
 
-  /** Gives up one of two logs of the same partition in different directories. The longer log is kept. */
+  /**
+   * Retires the duplicate of a partition's log, in favour of `better`. The duplicate is deleted if it is left from a
+   * finished move, and is otherwise renamed as stray.
+   */
   #giveUp({ found, log, disk }: Opened, better: PartitionLog): void {
     const { logs } = this.#parts;
     logs.attach(log, found.directory, disk);
@@ -123,7 +130,10 @@ export class LogOpener {
     this.#context.report({ kind: "moved", log: better.name, message });
   }
 
-  /** Opens a copy that an earlier process began for a move, if there is still something to copy. */
+  /**
+   * Resumes a move between data directories that the previous process began. Ignores the copy if it has no source log
+   * in another directory.
+   */
   *#resumeMove(found: FoundPartition, copy: FoundLog, current: Opened | undefined): Steps<void> {
     const { logs, futures } = this.#parts;
     const { directory, name } = copy;
@@ -137,7 +147,8 @@ export class LogOpener {
     const known = join(directory.path, found.name);
     const disk = new LogDisk(this.#context.disk);
     disk.keepAt(known, path);
-    // Nothing is removed from the copy until it gets the topic's configuration from its log.
+    // Disables retention and compaction for the copy, until the real topic configuration is taken over from the source
+    // log.
     const config = { ...current.log.config, cleanupDelete: false, cleanupCompact: false };
     const log = yield* this.#openFiles(copy, disk, { directory: known, config });
     logs.attach(log, directory, disk);
@@ -146,9 +157,9 @@ export class LogOpener {
 }
 
 /**
- * Compares two logs of the same partition; the result is positive when the first has more data. In a tie, the log that
- * was not closed with the others is the one that moved away. If the topic was deleted and recreated while a disk was
- * missing, the log of the newer topic wins.
+ * Compares two logs of the same partition. The result is positive if `a` should be kept. If the topic ids differ, the
+ * newer topic wins: it was recreated while a disk was missing. Otherwise the higher leader epoch wins, then the higher
+ * end offset, then the log without a moved marker.
  */
 function compareLogs(a: Opened, b: Opened): number {
   const [idOfA, idOfB] = [a.log.topicId, b.log.topicId];
@@ -157,12 +168,12 @@ function compareLogs(a: Opened, b: Opened): number {
     Number(hasMoved(b)) - Number(hasMoved(a));
 }
 
-/** When the id of a log's topic was written. */
+/** Returns the modification time of the file with the log's topic id. */
 function topicSavedMs({ log, disk }: Opened): number {
   return disk.modifiedMs(join(log.directory, PARTITION_METADATA));
 }
 
-/** Whether a log has gone to another directory. */
+/** Returns true if the log's directory has the marker of a finished move to another data directory. */
 function hasMoved({ log, disk }: Pick<Opened, "log" | "disk">): boolean {
   return disk.exists(join(log.directory, MOVED_MARKER));
 }

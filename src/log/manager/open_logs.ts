@@ -1,6 +1,6 @@
 /**
- * The open logs of a node, each with its name, data directory and disk. A log is tracked from when it is opened or
- * created until its directory is marked as deleted or stray. That mark frees its name at once.
+ * The registry of a node's open logs, with the data directory and disk of each. A log stays registered until its
+ * directory is renamed as deleted or stray. After that rename, a new log can use the name at once.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -28,19 +28,19 @@ import type { LogScheduler } from "./scheduler.ts";
 /** A log whose directory is marked as deleted. */
 interface DeletedLog {
   readonly directory: LogDirectory;
-  /** Where its files are. */
+  /** The path of the renamed directory. */
   readonly target: string;
 }
 
 export class OpenLogs {
-  /** Directories whose disk has failed, until the next start. */
+  /** The directories whose disk has failed. They stay offline until the next start. */
   readonly failed = new Set<LogDirectory>();
   readonly #context: LogContext;
   readonly #scheduler: LogScheduler;
   readonly #byName = new Map<string, PartitionLog>();
   readonly #directoryOf = new Map<PartitionLog, LogDirectory>();
   readonly #diskOf = new Map<PartitionLog, LogDisk>();
-  /** Logs that have failed, some of which may be gone. */
+  /** The logs that went offline after a disk error. Some of them may have been replaced since. */
   readonly #offline = new Set<PartitionLog>();
   /** Deleted logs whose files are due for removal. */
   readonly #due: DeletedLog[] = [];
@@ -59,7 +59,7 @@ export class OpenLogs {
     return this.#byName.values();
   }
 
-  /** The log whose directory has that name. */
+  /** Returns the open log with the name `topic-partition`. */
   named(name: string): PartitionLog | undefined {
     return this.#byName.get(name);
   }
@@ -72,7 +72,7 @@ export class OpenLogs {
     return this.#diskOf.get(log)!;
   }
 
-  /** Attaches a log to a directory before the log can be found by its name. */
+  /** Registers a log with its data directory, but does not yet make it available by name. */
   attach(log: PartitionLog, directory: LogDirectory, disk: LogDisk): void {
     directory.logs.set(log.name, log);
     directory.unopened.delete(log.name);
@@ -102,7 +102,10 @@ export class OpenLogs {
     this.#byName.set(log.name, log);
   }
 
-  /** Replaces a log that is still being read with `next`, which is already attached. */
+  /**
+   * Makes `next` the log that is found under the name of `current`. `next` must already be attached. `current` stays
+   * open for running reads.
+   */
   replace(current: PartitionLog, next: PartitionLog): void {
     this.directoryOf(current).logs.delete(current.name);
     this.#byName.set(next.name, next);
@@ -150,7 +153,9 @@ export class OpenLogs {
     this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#removeInTurn({ directory, target }));
   }
 
-  /** Sets a log aside in a directory that is never opened at startup, and returns its new path. Throws DiskError. */
+  /**
+   * Renames a log's directory to a `-stray` name, which startup never opens. Returns the new path. Throws DiskError.
+   */
   setAside(log: PartitionLog): string {
     const directory = this.directoryOf(log);
     const target = this.#retire(log, STRAY_DIRECTORY_SUFFIX);
@@ -159,7 +164,8 @@ export class OpenLogs {
   }
 
   /**
-   * Frees the name for a new log: sets aside any files that a failed deletion left under that name. Throws DiskError.
+   * Frees `name` for a new log. If a failed deletion left segments under that name, renames their directory as stray.
+   * Throws DiskError.
    */
   freeName({ path }: LogDirectory, name: string): void {
     const { disk, random } = this.#context;
@@ -179,7 +185,10 @@ export class OpenLogs {
     this.#removeInTurn({ directory, target });
   }
 
-  /** Releases a log and marks its directory, which frees its name. Returns the new path. Throws DiskError. */
+  /**
+   * Closes a log and renames its directory with the suffix `mark`, which frees its name. Returns the new path. Throws
+   * DiskError.
+   */
   #retire(log: PartitionLog, mark: DirectoryMark): string {
     const directory = this.directoryOf(log);
     const disk = this.diskOf(log);
@@ -190,14 +199,14 @@ export class OpenLogs {
     if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
     if (directory.logs.get(log.name) === log) directory.logs.delete(log.name);
     disk.end(log.directory, target);
-    // A new log with this name must not count as compacted.
+    // Rewrites the cleaner checkpoint, so that a new log with this name does not count as already compacted.
     if (log.firstDirtyOffset > 0) this.#scheduler.inBackground(directory.writeCheckpoint("cleanerOffsets"));
     return target;
   }
 
   /**
-   * Syncs the files of a log that was set aside, because nothing else flushes such a log. A killed process may have
-   * left its data only in the page cache.
+   * Syncs the files of a stray log, because nothing else flushes it. A killed process may have left its data only in
+   * the page cache.
    */
   async #keepFiles({ path }: LogDirectory, target: string): Promise<void> {
     const { disk } = this.#context;
@@ -224,8 +233,8 @@ export class OpenLogs {
     this.#isRemoving = true;
     while (this.#due.length > 0) {
       for (const [directory, logs] of Map.groupBy(this.#due.splice(0), ({ directory }) => directory)) {
-        // The new names must be durable before any file is removed, or a power cut could bring back a log without that
-        // file.
+        // Syncs the `-delete` renames before any file is removed. Otherwise a power cut could bring back a log with
+        // missing files.
         if (!await isDone(this.#context.disk.syncDirectory(directory.path))) continue;
         if (!await isDone(directory.forgetRemoved())) continue;
         await runSteps(mapInGroups(logs, ({ target }) => isDone(this.#removeFiles(target))), work);
@@ -238,7 +247,10 @@ export class OpenLogs {
     if (!this.#scheduler.stopped) await removeDirectoryGradually(this.#context, path);
   }
 
-  /** After an error the other logs on the same disk are not trusted either; those on other disks continue. */
+  /**
+   * Handles a disk error of one log. An I/O error takes all logs of that data directory offline. Logs in other
+   * directories continue.
+   */
   onFailed(directory: LogDirectory, error: DiskError): void {
     directory.removeRunningMarker();
     // During shutdown, the other logs stay online, so that each is closed as cleanly as possible.
@@ -251,7 +263,7 @@ export class OpenLogs {
   }
 }
 
-/** Whether the disk operation succeeded. Files that are not removed now are removed at the next start. */
+/** Awaits a step of removing a log, and returns false on a DiskError. The next start removes the files that remain. */
 async function isDone(work: Promise<void>): Promise<boolean> {
   try {
     await work;

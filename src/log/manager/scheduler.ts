@@ -41,7 +41,7 @@ export class LogScheduler {
     });
   }
 
-  /** Reports a disk that fails in the background. */
+  /** Lets `work` run in the background, and reports a DiskError from it to the operator. */
   inBackground(work: Promise<void>): void {
     work.catch((error: unknown) => {
       if (!(error instanceof DiskError)) throw error;
@@ -52,8 +52,8 @@ export class LogScheduler {
   }
 
   /**
-   * Runs `task` for one log, and again later while the disk is full. A disk that fails takes the log offline. Resolves
-   * after the first run.
+   * Runs `task` for one log, and retries later after a temporary error such as a full disk. Any other disk error takes
+   * the log offline. Resolves after the first attempt.
    */
   async forLog(log: PartitionLog, task: () => Promise<void>): Promise<void> {
     try {

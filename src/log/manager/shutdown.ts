@@ -8,22 +8,22 @@ import type { PartitionLog } from "../partition_log.ts";
 
 const CLOSED_AT_ONCE = 16;
 /**
- * From this number of logs on, closing is faster with shared syncs. The second constant is the number of logs closed at
- * a time.
+ * With at least this many logs, shutdown uses syncs that are shared between logs, because that is faster. It then
+ * closes up to `CLOSED_TOGETHER` logs at a time.
  */
 const SHARED_SYNC_LOGS = 200;
 const CLOSED_TOGETHER = 1024;
 
 /** How logs are closed. */
 export interface ShutdownOptions {
-  /** Goes into the marker of a clean shutdown (KIP-966); -1, the default, when unknown. */
+  /** The broker epoch to write into the clean-shutdown marker (KIP-966). The default, -1, means unknown. */
   readonly brokerEpoch?: number;
   /**
    * The timeout for closing, in milliseconds. Logs that are not closed by then stay as they are, and the next start
    * recovers them.
    */
   readonly withinMs?: number;
-  /** Whether the directories are removed next, so that nothing has to be saved. */
+  /** True if the directories are deleted right after the shutdown, so that nothing needs to be saved. */
   readonly isTemporary?: boolean;
 }
 
@@ -55,7 +55,8 @@ export async function closeDirectories(
       await directory.writeCheckpoint("recoveryPoints");
       await directory.writeCheckpoint("logStartOffsets");
       await directory.writeCheckpoint("highWatermarks");
-      // Unopened logs have not been checked yet. Without the marker, the next start checks them.
+      // Writes no clean-shutdown marker if some logs were never opened. They still need recovery, and the missing
+      // marker makes the next start run it.
       if (isClean && directory.unopened.size === 0) await directory.writeCleanShutdownMarker(brokerEpoch);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -65,8 +66,8 @@ export async function closeDirectories(
 }
 
 /**
- * Switches the logs to shared syncs. Returns false if there are few logs, or if the disk cannot do a shared sync in
- * time.
+ * Switches the disk to a mode in which many logs share one sync. Returns false if there are too few logs, or if the
+ * disk cannot enter that mode in time.
  */
 async function syncTogether(
   { clock, disk, timers }: LogContext,

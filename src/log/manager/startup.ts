@@ -1,7 +1,7 @@
 /**
- * Opens the logs in a node's data directories. A directory that was closed cleanly opens without reading batches; after
- * a kill, only a little more work is needed. After a power cut each log is recovered from its recovery point, which may
- * take long, so these logs can optionally be left to {@link UncheckedLogs}.
+ * Opens the logs in a node's data directories. After a clean shutdown no batches are read, and after a kill only a few.
+ * After a power cut, each log is recovered from its recovery point. That can take long, so {@link UncheckedLogs} can
+ * optionally do it in the background.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -19,8 +19,8 @@ export interface StartupOptions extends SearchOptions {
   /** The configuration of a topic's logs, as far as it is known when the logs are opened. */
   readonly configOf: (topic: string) => LogConfig;
   /**
-   * Leaves logs that must be checked to {@link UncheckedLogs}, which opens those of urgent topics first. Without
-   * this option the start waits for all logs.
+   * If set, {@link UncheckedLogs} recovers logs in the background, urgent topics first. Otherwise startup waits until
+   * all logs are recovered.
    */
   readonly checkLater?: { readonly isUrgent: (topic: string) => boolean };
 }
@@ -28,7 +28,7 @@ export interface StartupOptions extends SearchOptions {
 export class LogStartup {
   /** The locks of the directories that were opened. */
   readonly locks: DirectoryLock[];
-  /** The logs that are opened after the start. */
+  /** The logs that are recovered and opened in the background after startup. */
   readonly unchecked: UncheckedLogs;
   readonly #context: LogContext;
   readonly #options: StartupOptions;
@@ -67,13 +67,13 @@ export class LogStartup {
     if (late.length > 0) await this.unchecked.start(late, this.#options.checkLater!.isUrgent);
   }
 
-  /** Opens the logs, and returns those that are left to {@link UncheckedLogs}. */
+  /** Opens the logs. Returns the partitions that {@link UncheckedLogs} must recover in the background. */
   *#open(directories: readonly LogDirectory[]): Steps<FoundPartition[]> {
     for (const directory of directories) {
       this.#previousBrokerEpoch = Math.min(this.#previousBrokerEpoch, yield* this.#search.look(directory));
     }
     for (const { vanished } of directories) {
-      // The log has moved to another directory.
+      // A log that is missing here but was found in another data directory has moved, so it does not count as lost.
       for (const name of vanished.keys()) if (this.#search.partitions.has(name)) vanished.delete(name);
       if (vanished.size > 0) this.#previousBrokerEpoch = -1;
     }

@@ -1,6 +1,7 @@
 /**
- * Logs whose last writes may be lost or incomplete after a power cut: each must be checked before its use. That may
- * take long, so it happens while other logs are in use. Requested logs go first, then urgent ones, then short ones.
+ * Recovers logs in the background after a power cut, when their last writes may be lost or incomplete. A log cannot be
+ * used until it is checked, but other logs are served meanwhile. The order is: requested logs, then urgent topics, then
+ * the smallest logs.
  */
 
 import { runSteps, Stopped } from "../../core/work/runner.ts";
@@ -39,13 +40,16 @@ const RETRY_MS = 5_000;
 const PROGRESS_INTERVAL_MS = 10_000;
 
 export class UncheckedLogs {
-  /** Called when the log of a partition has been opened (in the same turn), and also when the log is gone. */
+  /**
+   * Called when a partition's log has been opened, synchronously after it is registered. Also called when the log is
+   * deleted or its disk fails.
+   */
   onSettled: (partition: TopicPartition) => void = () => {};
-  /** Called when all logs are open, except the lost ones. */
+  /** Called when all logs are open, except those that failed with a disk error. */
   onDone: () => void = () => {};
   readonly #context: LogContext;
   readonly #parts: UncheckedLogsParts;
-  /** By name, in the order of the checks when no log is requested. */
+  /** The logs that still need recovery, by name, in the default order of recovery. */
   readonly #logs = new Map<string, Unchecked>();
   /** The unchecked logs that were requested. */
   readonly #wanted = new Set<Unchecked>();
@@ -68,12 +72,12 @@ export class UncheckedLogs {
     return count;
   }
 
-  /** Whether an unopened log has that name; if so, no new log may be created with it. */
+  /** Returns true if a log called `name` exists but is not open. No new log may be created with that name. */
   has(name: string): boolean {
     return this.#logs.has(name) || this.#lost.has(name);
   }
 
-  /** Requests a log. Returns whether it will be open soon. */
+  /** Moves a log to the front of the recovery queue. Returns false if the log is not waiting for recovery. */
   want(name: string): boolean {
     const one = this.#logs.get(name);
     if (one === undefined) return false;
@@ -139,7 +143,7 @@ export class UncheckedLogs {
     }
   }
 
-  /** The shortest requested log, or else the first. */
+  /** Returns the next log to recover: the smallest requested log, or else the first one in the queue. */
   #next(): Unchecked | undefined {
     const isReady = (one: Unchecked) => !one.isResting && !this.#running.has(one);
     let next: Unchecked | undefined;
@@ -152,8 +156,8 @@ export class UncheckedLogs {
   }
 
   /**
-   * Normally one log is checked at a time. As an exception, a requested log does not wait for a log that is unrequested
-   * or much longer.
+   * Returns true if the recovery of `next` may start now. Normally only one recovery runs at a time. But a requested
+   * log does not wait for logs that nobody requested, or that are more than twice its size.
    */
   #mayBegin(next: Unchecked): boolean {
     const running = [...this.#running.keys()];
@@ -194,7 +198,7 @@ export class UncheckedLogs {
     return logs.some(({ directory }) => this.#parts.logs.failed.has(directory));
   }
 
-  /** The log is open or gone. */
+  /** Removes a log from the recovery queue after it was opened or deleted. */
   #settle(one: Unchecked): void {
     this.#lost.delete(one.found.name);
     this.#leave(one);

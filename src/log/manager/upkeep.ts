@@ -11,10 +11,10 @@ import type { LogScheduler } from "./scheduler.ts";
 
 /** The interval of the check for logs that are due to be flushed or rolled, in milliseconds. */
 const FLUSH_CHECK_INTERVAL_MS = 1000;
-/** The maximum age of the last flush for a log with new records, in milliseconds. */
+/** A log with unflushed records is flushed once its last flush is this old, in milliseconds. */
 const UNFLUSHED_MS = 60_000;
 
-/** How often the upkeep is done. */
+/** The intervals of the periodic log maintenance tasks. */
 export interface UpkeepIntervals {
   /** `producer.id.expiration.check.interval.ms`; ten minutes by default. */
   readonly producerIdCheckIntervalMs?: number;
@@ -59,8 +59,8 @@ export function startUpkeep(
     log.rollIfOld();
     if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
   });
-  // Saves recovery points before the interval ends. A busy node writes tens of gigabytes in one interval, and a
-  // recovery would read all of them again.
+  // Saves the recovery points early when much data was written. A busy node writes tens of gigabytes in one checkpoint
+  // interval, and recovery would have to read all of it.
   let savedBytes = 0;
   const saveRecoveryPointsEarly = async () => {
     if (activity.settledBytes - savedBytes < checkpointBytes) return;
@@ -87,9 +87,9 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 }
 
 /**
- * Flushes old data, so that the check after a power cut covers only a fixed period of time, however busy the node is.
- * Logs are flushed one at a time, because the operating system has already written most of the data and nobody waits
- * for the flush. Also saves an inventory for logs that have none.
+ * Flushes logs that were not flushed for a while, so that recovery after a power cut covers only a bounded time. Logs
+ * are flushed one at a time, because the operating system has already written most of the data and no client is
+ * waiting. Also saves inventory files that are out of date.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {

@@ -23,13 +23,13 @@ import { createLog } from "../recovery/log_loader.ts";
 
 const LONGEST_NAME = 255;
 
-/** The directory name of a copy; null when the topic name is too long for it. */
+/** Returns the directory name for a future replica, or null if the name would be too long. */
 export function futureName(logName: string, id: string): string | null {
   const name = `${logName}.${id}${FUTURE_DIRECTORY_SUFFIX}`;
   return name.length > LONGEST_NAME ? null : name;
 }
 
-/** The partition whose copy is in a directory of that name, or null. */
+/** Parses the partition from the directory name of a future replica. Returns null for other names. */
 export function partitionOfFuture(name: string): TopicPartition | null {
   if (!isMarked(name, FUTURE_DIRECTORY_SUFFIX)) return null;
   return parsePartitionDirectoryName(name.slice(0, name.lastIndexOf(".")));
@@ -41,7 +41,7 @@ export class FutureLogs {
   readonly #isClosed: () => boolean;
   /** The copies, keyed by the name of the original log. */
   readonly #copies = new Map<string, PartitionLog>();
-  /** Logs that have moved, and are still open for their readers. */
+  /** The old logs of finished moves. They stay open until running reads have ended. */
   readonly #left = new Set<PartitionLog>();
 
   /** `isClosed` is true once the log manager is closed. */
@@ -59,7 +59,7 @@ export class FutureLogs {
     return [...this.#copies.values()];
   }
 
-  /** The copy of a log that is on its way to another directory. */
+  /** Returns the copy of `log` in its target directory, if the log is being moved. */
   of(log: PartitionLog): PartitionLog | undefined {
     return this.#copies.get(log.name);
   }
@@ -85,9 +85,10 @@ export class FutureLogs {
       // Rewrites the checkpoint files, because they may have entries of an earlier log with the same name.
       await directory.writeCheckpoints();
     } catch (error) {
-      // Meanwhile the partition was deleted or its move got another target, so the copy's directory was removed.
+      // Ignores the error if the move was cancelled meanwhile, because the copy's directory was then removed. That
+      // happens when the partition is deleted or gets another target.
       if (this.#copies.get(name) !== log) return log;
-      // A repeated request for the move must not find an abandoned copy.
+      // Drops the failed copy, so that a repeated move request starts a new one.
       this.drop(name);
       throw error;
     }
@@ -98,13 +99,14 @@ export class FutureLogs {
   async resume(copy: PartitionLog, current: PartitionLog): Promise<void> {
     this.#copies.set(copy.name, copy);
     this.#context.disk.remove(join(current.directory, MOVED_MARKER));
-    // The copy belongs to an earlier topic of the same name, or is damaged.
+    // Restarts the copy if it is damaged or belongs to an earlier topic with the same name. Otherwise truncates it to
+    // match the source log.
     if (copy.topicId !== current.topicId || copy.damage !== null) await beginAnew(copy, current);
     else await matchLogs(copy, current);
     if (current.topicId !== null) await copy.saveTopicId(current.topicId);
   }
 
-  /** Gives up the copy of a log. */
+  /** Cancels the move of the log `name`, and deletes its copy. */
   drop(name: string): void {
     const copy = this.#copies.get(name);
     if (copy === undefined) return;
@@ -113,8 +115,8 @@ export class FutureLogs {
   }
 
   /**
-   * Removes the leftovers of a deleted partition in other directories: its copy, and the old log of a finished move.
-   * The next log with this name may be placed in either directory.
+   * Removes what moves have left of a deleted partition: an unfinished copy, and the old log of a finished move. A new
+   * log with this name may be placed in either of those directories.
    */
   forget(name: string): void {
     this.drop(name);
@@ -126,7 +128,8 @@ export class FutureLogs {
   }
 
   /**
-   * Files that a failed disk cannot remove are found at the next start. The log in the other directory is not affected.
+   * Deletes a copy or an old log, and ignores disk errors. The next start finds any files that remain. The partition's
+   * current log is not affected.
    */
   #remove(log: PartitionLog): void {
     try {
@@ -136,7 +139,10 @@ export class FutureLogs {
     }
   }
 
-  /** Whether the copy of a log can replace it now. A log that moves back waits until its old directory is gone. */
+  /**
+   * Returns true if the copy can replace `current` now. A move back to an earlier directory must wait until the old log
+   * there is removed.
+   */
   isReady(current: PartitionLog): boolean {
     const copy = this.#copies.get(current.name);
     return copy !== undefined && this.#logs.diskOf(copy).isQuiet &&
@@ -151,8 +157,8 @@ export class FutureLogs {
     const logs = this.#logs;
     const next = this.#copies.get(current.name)!;
     const [from, disk] = [logs.directoryOf(current), logs.diskOf(current)];
-    // Until the old directory is marked as deleted, both directories have the log's name. The marker tells the next
-    // start which directory is the old one.
+    // Writes a marker into the old directory, so that the next start can tell it from the new one. Both have the log's
+    // name until the old one is renamed for deletion.
     const marker = join(current.directory, MOVED_MARKER);
     disk.open(marker, { create: true }).close();
     try {
@@ -191,19 +197,21 @@ export class FutureLogs {
       await from.writeCheckpoints();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // The next start finds the remaining files.
+      // Only reports the error. The next start finds the files that remain.
       this.#context.report({ kind: "moved", log: current.name, message: error.message });
     }
   }
 
-  /** Closes the logs that have moved. The directories are responsible for the copies. */
+  /**
+   * Closes the old logs of finished moves. Unfinished copies are closed with the other logs of their data directory.
+   */
   close(): void {
     for (const log of this.#left) log.abandon();
     this.#left.clear();
   }
 }
 
-/** How long a read of a log that has moved may still take. */
+/** How long the old log stays open after a move, so that running reads can finish. */
 const OPEN_READS_MS = 1_000;
 
 /** Restarts a copy at `offset`, with the producer state that the original log had before that offset. */
@@ -218,7 +226,7 @@ export function beginAnew(
 /** Truncates a copy where it diverges from its log: the log may have been truncated since the copy was made. */
 export async function matchLogs(copy: PartitionLog, current: PartitionLog): Promise<void> {
   const { epochs, logEndOffset, logStartOffset } = copy;
-  // An empty copy may not have the producer state yet.
+  // Restarts an empty copy, because it may lack the producer state of the source log.
   if (logEndOffset === logStartOffset) return await beginAnew(copy, current);
   const common = epochs.latestEpoch < 0
     ? logEndOffset

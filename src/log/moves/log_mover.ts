@@ -11,19 +11,19 @@ import { BatchView } from "../../records/batch.ts";
 import { readSlice, readSliceNow } from "../read/read_slice.ts";
 import { beginAnew, matchLogs } from "./future_logs.ts";
 
-/** The settings of the owner of the logs. */
+/** The settings and callbacks that the owner of the logs gives to the mover. */
 export interface LogMoverSettings {
   /** How many logs are copied at the same time. */
   readonly atOnce: () => number;
-  /** The quota of the copies. */
+  /** The quota that throttles the copying, in bytes. */
   readonly quota: { readonly waitMs: number; record(bytes: number): void };
-  /** Whether the disk of a data directory may take more. */
+  /** Returns true if the data directory has enough free space to continue copying. */
   readonly hasRoom: (directory: string) => boolean;
   /** Whether a log may be replaced now: it is in use, and not being truncated. */
   readonly isReady: (log: PartitionLog) => boolean;
-  /** A log has a successor, which is to be used from now on. */
+  /** Called when a move has finished. From then on, `next` must be used instead of `log`. */
   readonly onMoved: (log: PartitionLog, next: PartitionLog) => void;
-  /** Called when a move is given up because the log or its copy cannot be used. The log stays where it is. */
+  /** Called when a move is aborted because the log or its copy cannot be used. The log stays in its directory. */
   readonly onGivenUp: (log: PartitionLog, reason: string) => void;
 }
 
@@ -32,8 +32,8 @@ const PAUSE_MS = 250;
 /** The retry interval when a copy cannot replace its log yet. */
 const RETRY_MS = 10;
 /**
- * Limits the data that arrives during the flush of the copy, counted in reads. Up to this limit, the data is copied in
- * one step.
+ * The maximum number of synchronous reads in the last step of a move. That step copies the records that arrived while
+ * the copy was being flushed.
  */
 const LAST_READS = 16;
 
@@ -91,7 +91,8 @@ export class LogMover {
 
   async #run(log: PartitionLog, copy: PartitionLog): Promise<void> {
     const { timers } = log.context;
-    // The log may have been truncated since its copy was found.
+    // Starts at -1, which forces a first comparison of the copy with the log. The log may have been truncated since the
+    // copy was opened.
     let truncations = -1;
     try {
       while (this.#isWanted(log, copy)) {
@@ -133,7 +134,7 @@ export class LogMover {
   async #copy(log: PartitionLog, copy: PartitionLog, truncations: number): Promise<void> {
     const { timers } = log.context;
     if (copy.logEndOffset < log.logStartOffset) {
-      // Retention was faster.
+      // Restarts the copy, because retention has deleted records that were not copied yet.
       return await beginAnew(copy, log);
     }
     let bytes: Uint8Array;
@@ -157,14 +158,14 @@ export class LogMover {
   }
 
   /**
-   * Copies the last batches and replaces the log, in one turn of the event loop. Returns false if that is not possible
-   * yet.
+   * Copies the last batches and replaces the log with its copy, all synchronously. Returns false if that is not
+   * possible yet.
    */
   #finish(log: PartitionLog, copy: PartitionLog, truncations: number): boolean {
     if (truncations !== log.truncations || !this.#isWanted(log, copy) || !this.#settings.isReady(log)) {
       return false;
     }
-    // Retention was faster.
+    // The move cannot finish if retention has deleted records that were not copied yet.
     if (copy.logEndOffset < log.logStartOffset) return false;
     for (let reads = 0; copy.logEndOffset < log.logEndOffset; reads++) {
       const bytes = reads < LAST_READS ? readSliceNow(log, copy.logEndOffset, log.logEndOffset) : null;
@@ -176,7 +177,7 @@ export class LogMover {
   }
 }
 
-/** False when the disk is full. Throws when the batches do not continue the copy. */
+/** Appends `bytes` to the copy. Returns false if the disk is full. Throws if the batches do not continue the copy. */
 function append(log: PartitionLog, copy: PartitionLog, bytes: Uint8Array): boolean {
   if (bytes.length === 0) {
     throw new Error(`no records found between offset ${copy.logEndOffset} and the end of the log`);

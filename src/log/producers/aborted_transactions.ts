@@ -1,12 +1,12 @@
-/** The aborted transactions that a consumer of committed records must know of (KIP-98). */
+/** Finds the aborted transactions that a fetch response must list for a read_committed consumer (KIP-98). */
 
 import type { TxnIndexEntry } from "../inspect/index_entries.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 /**
- * Returns the aborted transactions that have records between `offset` and the end of the read, ordered by where they
- * end. Computing the end of the read may need a scan of the batches, so it is done only if there are aborted
- * transactions.
+ * Returns the aborted transactions that have records between `offset` and `read.endOffset`, ordered by their last
+ * offset. `read.endOffset` is accessed only if there are aborted transactions, because computing it may scan the
+ * batches.
  */
 export function abortedTransactions(
   log: PartitionLog,
@@ -16,7 +16,7 @@ export function abortedTransactions(
   const found: TxnIndexEntry[] = [];
   let endOffset = -1;
   const { list } = log.segments;
-  // An aborted transaction is in the index of the segment in which it ends.
+  // Searches this and all later segments, because an aborted transaction is indexed in the segment where it ends.
   for (let number = log.segments.indexOf(offset); number < list.length; number++) {
     const { abortedTxns } = list[number]!;
     if (abortedTxns === null || abortedTxns.count === 0) continue;
@@ -24,7 +24,8 @@ export function abortedTransactions(
     for (let at = abortedTxns.ceiling(offset); at < abortedTxns.count; at++) {
       const entry = abortedTxns.at(at);
       if (entry.firstOffset < endOffset) found.push(entry);
-      // The search can stop: transactions that end later began after this entry's last stable offset.
+      // Stops the search. Every later entry began at or after this entry's last stable offset, which is outside the
+      // read.
       if (entry.lastStableOffset >= endOffset) return found;
     }
   }

@@ -14,12 +14,12 @@ const SEQUENCES = 2147483648;
 export interface WrittenBatch {
   lastSequence: number;
   lastOffset: number;
-  /** The number of its records minus one. */
+  /** The number of records in the batch, minus one. */
   offsetDelta: number;
   timestampMs: number;
 }
 
-/** The placeholder in a snapshot for the batches of a producer that has only written markers. */
+/** The dummy batch that a snapshot stores for a producer that has written only transaction markers. */
 const ONLY_MARKERS: readonly WrittenBatch[] = [
   { lastSequence: -1, lastOffset: -1, offsetDelta: 0, timestampMs: -1 },
 ];
@@ -56,7 +56,7 @@ export class ProducerEntry {
     return firstSequence === (this.lastSequence + 1) % SEQUENCES;
   }
 
-  /** The kept batch that `batch` duplicates; null when there is none. */
+  /** Returns the remembered batch of which `batch` is a duplicate, or null if there is none. */
   findDuplicate(batch: BatchView): WrittenBatch | null {
     if (batch.producerEpoch !== this.producerEpoch) return null;
     const { baseSequence, lastSequence } = batch;
@@ -69,7 +69,7 @@ export class ProducerEntry {
   /** Notes a batch of records whose last offset is `lastOffset`. */
   addBatch(batch: BatchView, lastOffset: number): void {
     this.adoptEpoch(batch.producerEpoch);
-    // The oldest batch is dropped and its object is reused, because this runs for every batch.
+    // Reuses the object of the oldest batch, to avoid an allocation for every appended batch.
     const written = this.batches.length === BATCHES_KEPT
       ? this.batches.shift()!
       : { lastSequence: 0, lastOffset: 0, offsetDelta: 0, timestampMs: 0 };
@@ -81,7 +81,10 @@ export class ProducerEntry {
     this.lastTimestampMs = written.timestampMs;
   }
 
-  /** A new epoch begins at sequence 0 and forgets the batches of the old one. */
+  /**
+   * Switches to the producer epoch `epoch`. A new epoch starts at sequence 0, so the batches of the old epoch are
+   * dropped.
+   */
   adoptEpoch(epoch: number): void {
     if (epoch === this.producerEpoch) return;
     this.batches.length = 0;
@@ -111,8 +114,9 @@ export class ProducerEntry {
   }
 
   /**
-   * Writes the producer to a snapshot, with one entry per batch, oldest first. This lets a producer retry any of these
-   * batches after a restart. Kafka writes only the last entry, and uses only the last entry if it finds several.
+   * Writes the producer to a snapshot, with one entry per remembered batch, oldest first. So a retry of any of these
+   * batches is still detected after a restart. Kafka writes only one entry per producer; if it reads several, it uses
+   * the last.
    */
   writeTo(snapshot: ProducerSnapshotWriter): void {
     const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset, lastTimestampMs } = this;
@@ -132,7 +136,7 @@ export class ProducerEntry {
     }
   }
 
-  /** Restores the next of this producer's entries from a snapshot. */
+  /** Applies one snapshot entry to this producer. A producer can have several entries, oldest first. */
   restore(saved: ProducerSnapshotEntry): void {
     this.adoptEpoch(saved.producerEpoch);
     this.coordinatorEpoch = saved.coordinatorEpoch;

@@ -31,8 +31,8 @@ export interface ProducerSnapshotEntry {
 }
 
 /**
- * Builds the content of a snapshot file. A partition may have a hundred thousand producers, and the append that
- * completes a segment waits for this, so entries are written directly as bytes.
+ * Builds the content of a snapshot file. It writes the entries directly as bytes, for speed: a partition may have a
+ * hundred thousand producers, and the append that rolls a segment waits for the snapshot.
  */
 export class ProducerSnapshotWriter {
   readonly #writer: ByteWriter;

@@ -32,14 +32,17 @@ export interface CompletedTxn {
 }
 
 /**
- * A pending request that asks a transaction's coordinator whether the partition is part of the transaction (KIP-890). A
- * marker that arrives before the response cancels the request. Otherwise the batch would begin a transaction that never
- * ends.
+ * Tracks a pending verification request, which checks with the transaction coordinator that the partition is part of
+ * the transaction (KIP-890). A marker that arrives before the response invalidates the guard. Otherwise the waiting
+ * batch would begin a transaction that never ends.
  */
 export interface VerificationGuard {
   readonly producerId: Long;
   readonly producerEpoch: number;
-  /** The client raises its epoch with each transaction, so that its first batch here has sequence 0 (KIP-890). */
+  /**
+   * True if the client bumps its epoch with each transaction (KIP-890). Its first batch in this partition must then
+   * have sequence 0.
+   */
   readonly beginsAtZero: boolean;
   /**
    * The lowest sequence among the batches that wait for the coordinator. The batch with this sequence must be appended
@@ -50,15 +53,18 @@ export interface VerificationGuard {
   askedMs: number;
 }
 
-/** What the leader knows of a transactional batch before it asks the coordinator. */
+/** The details of a transactional batch that are needed to start its verification with the coordinator. */
 export interface VerificationOptions {
-  /** The client's transaction version: from 2 on it raises its epoch with each transaction (KIP-890). 0 by default. */
+  /**
+   * The client's transaction version; 0 by default. From version 2 on, the producer epoch is bumped with each
+   * transaction (KIP-890).
+   */
   readonly transactionVersion?: number;
   /** The first sequence of the batch; offset commits have none. */
   readonly baseSequence?: number;
 }
 
-/** The leader's information about a marker, in addition to its batch. */
+/** Details of a transaction marker that are not stored in its batch. */
 export interface MarkerOptions {
   /**
    * From version 2 on, the coordinator bumps the epoch with each transaction, so that a late marker can be detected
@@ -67,7 +73,7 @@ export interface MarkerOptions {
   readonly transactionVersion: number;
 }
 
-/** A transaction marker, as far as it concerns a producer's state. */
+/** The fields of a transaction marker that affect a producer's state. */
 interface EndTxnMarker {
   readonly aborted: boolean;
   readonly coordinatorEpoch: number;
@@ -82,12 +88,12 @@ export function endTxnMarkerOf(batch: BatchView): EndTxnMarker | null {
     if (type !== "Abort" && type !== "Commit") return null;
     return { aborted: type === "Abort", coordinatorEpoch: readEndTxnMarker(cursor.value) };
   } catch {
-    // The CRC is correct, so the batch is not corrupt. It is just not a marker.
+    // Treats an undecodable control batch as "not a marker". Its CRC is correct, so it is not corrupt.
     return null;
   }
 }
 
-/** The read-only view of the producers, for all parts except the log itself. */
+/** A read-only view of the producer state. Only the log itself changes that state. */
 export type KnownProducers = Pick<
   ProducerState,
   | "size"
@@ -109,9 +115,9 @@ export class ProducerState {
   readonly #ongoing = new Map<Long, number>();
   /** Transactions whose markers the high watermark has not passed yet, in marker order. */
   #unreplicated: CompletedTxn[] = [];
-  /** -1 for none; -2 when it must be recomputed. */
+  /** The cached first unstable offset: -1 if there is none, -2 if it must be recomputed. */
   #firstUnstable = -1;
-  /** By producer id. */
+  /** The pending transaction verifications, by producer id. */
   readonly #guards = new Map<Long, VerificationGuard>();
 
   get size(): number {
@@ -128,7 +134,10 @@ export class ProducerState {
     return this.#producers.get(producerId);
   }
 
-  /** True when a producer has an open transaction, by default in any epoch. */
+  /**
+   * Returns true if the producer has an open transaction. If `producerEpoch` is given, the transaction must have that
+   * epoch.
+   */
   hasOngoingTxn(producerId: Long, producerEpoch?: number): boolean {
     return this.#ongoing.has(producerId) &&
       (producerEpoch === undefined || this.#producers.get(producerId)!.producerEpoch === producerEpoch);
@@ -188,8 +197,8 @@ export class ProducerState {
   }
 
   /**
-   * Returns null if the producer's transaction is already open here, because then no verification by the coordinator is
-   * needed.
+   * Starts or joins the verification of a producer's transaction, and returns its guard. Returns null if the
+   * transaction is already open in this log, because no verification is needed then.
    */
   startVerification(
     producerId: Long,
@@ -211,8 +220,8 @@ export class ProducerState {
   }
 
   /**
-   * Checks a transactional batch after its coordinator has verified it; null when it may be appended. `guard` is null
-   * when no verification was requested, because the transaction was open.
+   * Checks a transactional batch after the coordinator has verified it. Returns the error, or null if the batch may be
+   * appended. `guard` is null if verification was skipped because the transaction was open.
    */
   checkVerified(batch: BatchView, guard: VerificationGuard | null): ProducerFault | null {
     const { producerId, producerEpoch, baseSequence } = batch;
@@ -221,7 +230,7 @@ export class ProducerState {
     if (guard?.producerEpoch !== producerEpoch || this.#guards.get(producerId) !== guard) {
       return "invalid-txn-state";
     }
-    // Another batch of this producer was sent for verification earlier and is still pending.
+    // Rejects the batch if an earlier batch of this producer is still waiting for verification.
     if (baseSequence > guard.lowestSequence && guard.lowestSequence >= 0) return "out-of-order-sequence";
     const isFirstMissing = guard.beginsAtZero && baseSequence > 0 && !this.#producers.has(producerId);
     return isFirstMissing ? "out-of-order-sequence" : null;
@@ -260,7 +269,10 @@ export class ProducerState {
     return null;
   }
 
-  /** A copy of a producer's state, to check several batches of one append in a row. */
+  /**
+   * Returns a copy of a producer's state. Several batches of one append are checked against the copy, without changing
+   * the real state.
+   */
   stage(producerId: Long): ProducerEntry {
     return this.#producers.get(producerId)?.copy() ?? new ProducerEntry(producerId);
   }
@@ -277,8 +289,8 @@ export class ProducerState {
     entry.addBatch(batch, lastOffset);
     if (!batch.isTransactional) return null;
     if (this.#guards.size > 0) this.#guards.delete(producerId);
-    // An empty batch opens no transaction. Compaction in earlier versions left empty batches of transactions whose
-    // markers are gone.
+    // Only a batch with records opens a transaction. Compaction in earlier versions left empty transactional batches
+    // without their markers.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
@@ -333,7 +345,9 @@ export class ProducerState {
     this.#firstUnstable = -1;
   }
 
-  /** Takes over another state, which must not change any more. */
+  /**
+   * Replaces this state with the state of `other`. `other` must not change afterwards, because the entries are shared.
+   */
   succeed(other: ProducerState): void {
     this.clear();
     for (const [id, entry] of other.#producers) this.#producers.set(id, entry);
@@ -343,15 +357,15 @@ export class ProducerState {
     this.#firstUnstable = NOT_SEARCHED;
   }
 
-  /** The content of a snapshot file. */
+  /** Encodes the state as the content of a snapshot file. */
   encode(): Uint8Array {
     return snapshotOf(this.#producers.values(), this.#producers.size);
   }
 
   /**
-   * Encodes the snapshot for a copy of the log that begins at `offset`. With it, the copy detects duplicates of batches
-   * that it does not hold. The snapshot is empty if no producer wrote before `offset`. Later state follows from the
-   * copy's own batches.
+   * Encodes the producer state before `offset`, for a copy of the log that starts at that offset. The copy can then
+   * detect duplicates of earlier batches, and derives later state from its own batches. Returns no bytes if no producer
+   * wrote before `offset`.
    */
   encodeBefore(offset: number): Uint8Array {
     const earlier = [...this.#producers.values()].flatMap((entry) => entry.before(offset) ?? []);
@@ -379,12 +393,13 @@ function snapshotOf(entries: Iterable<ProducerEntry>, count: number): Uint8Array
 
 const NOT_SEARCHED = -2;
 
-/** The last epoch of a producer id, which is not raised any more. */
+/** The highest producer epoch. It cannot be bumped. */
 const LAST_EPOCH = 32767;
 
 /**
- * Whether the open transaction began after a marker with the producer's current epoch. A marker has a higher epoch than
- * the transaction that it ends. If no transaction is open, the marker is a retry after a lost response.
+ * Returns true if a marker with the producer's current epoch is late and would end the wrong transaction. In
+ * transaction version 2, a marker has a higher epoch than the transaction it ends, so the open transaction must be a
+ * later one. If no transaction is open, the marker is a harmless retry.
  */
 function isOfLaterTxn(entry: ProducerEntry): boolean {
   return entry.currentTxnFirstOffset >= 0 && entry.producerEpoch < LAST_EPOCH;
@@ -396,7 +411,8 @@ export function checkBatch(entry: ProducerEntry | undefined, batch: BatchView): 
   if (entry === undefined || entry.producerEpoch < 0) return null;
   const { producerEpoch } = batch;
   if (producerEpoch < entry.producerEpoch) return "invalid-producer-epoch";
-  // With only markers in this epoch the last sequence is -1, so the next sequence is 0.
+  // Checks the sequence. A new epoch must start at 0. So must an epoch that has only markers so far, because its last
+  // sequence is -1.
   const isNext = producerEpoch > entry.producerEpoch
     ? batch.baseSequence === 0
     : entry.isNext(batch.baseSequence);

@@ -17,9 +17,7 @@ export interface CachedReadOptions extends ReadOptions {
 
 type IndexedRead = CachedReadOptions & { readonly index: OffsetIndex };
 
-/**
- * The most batches to read after an index entry. An entry may be followed by many small batches or by one large batch.
- */
+/** The maximum number of batch headers to scan after an index entry. Many small batches can lie between two entries. */
 const MAX_STEPS = 64;
 
 /** Reads batch headers from a file, one at a time. */
@@ -28,7 +26,7 @@ class HeaderReader extends BatchView {
   position = 0;
   readonly #file: DiskFile;
   readonly #end: number;
-  /** The range that is known to be in the cache. */
+  /** The file range that is known to be in the page cache. */
   #cachedFrom = 0;
   #cachedTo = 0;
 
@@ -38,7 +36,7 @@ class HeaderReader extends BatchView {
     this.#end = end;
   }
 
-  /** Whether this range of the file, as far as it exists, is in the cache. */
+  /** Returns true if this range of the file is in the page cache. Any part beyond the end of the file is ignored. */
   isCached(position: number, length: number): boolean {
     const to = Math.min(position + length, this.#end);
     const isApart = position < this.#cachedFrom || position > this.#cachedTo;
@@ -69,9 +67,8 @@ class HeaderReader extends BatchView {
 const scratch = new Uint8Array(BATCH_HEADER_BYTES);
 
 /**
- * Reads whole batches from the segment that holds an offset. Returns null if the cold read, which waits for the disk,
- * must take over. That happens if the data is not cached, the index is not in memory, there is damage, or all batches
- * are empty.
+ * Reads whole batches from the page cache, starting at the requested offset. Returns null if the caller must read from
+ * the disk instead: the data or the index is not in memory, there is damage, or empty batches must be skipped.
  */
 export function readCached(
   log: PartitionLog,
@@ -86,12 +83,12 @@ export function readCached(
   if (options.skipEmptyBatches === true && header.recordsCount === 0) return null;
   const { position, sizeBytes } = header;
   const isLarge = sizeBytes > options.maxBytes;
-  // This case is common: when a response is nearly full, each following partition is read with the little space that
-  // remains.
+  // Returns no records if the first batch does not fit. This is common: when a fetch response is nearly full, each
+  // further partition gets only the little space that remains.
   if (isLarge && !options.minOneBatch) return NO_RECORDS;
   if (!header.isCached(position, isLarge ? sizeBytes : options.maxBytes)) return null;
   const { to, endOffset } = isLarge ? endOf(header) : findEnd(header, { ...options, index });
-  // Bytes from the disk must have their checksums verified once. The cold read does that.
+  // Leaves the read to the cold path if the checksums of this range were never verified. The cold path verifies them.
   if (!segment.isSound(position, to)) return null;
   const isIntact = () => log.truncations === truncations;
   const records = new FileRecords({ segment, position, byteLength: to - position, endOffset, isIntact });
@@ -99,13 +96,14 @@ export function readCached(
 }
 
 /**
- * Moves to the batch that holds the offset, which is shortly after the index entry. Returns false if no such batch is
- * readable.
+ * Moves `header` to the batch that contains `offset`, scanning forward from the nearest index entry. Returns false if
+ * that batch cannot be read from the page cache.
  */
 function findFirst(header: HeaderReader, { index, offset, upTo, maxBytes }: IndexedRead): boolean {
   const entry = index.floor(offset);
   const position = index.positionFor(offset);
-  // Checks the whole range with one system call, instead of one call for each header and one for the records.
+  // Checks the page cache for the whole range in advance. That takes one system call, instead of one for each header
+  // and one for the records.
   header.isCached(position, maxBytes);
   if (!header.moveTo(position)) return false;
   if (entry >= 0 && header.lastOffset !== index.offsetAt(entry)) return false;
@@ -119,7 +117,10 @@ function findFirst(header: HeaderReader, { index, offset, upTo, maxBytes }: Inde
 
 const endOf = ({ nextPosition: to, nextOffset: endOffset }: HeaderReader) => ({ to, endOffset });
 
-/** The end of the last batch below `upTo` that fits into `maxBytes`, counted from the current batch. */
+/**
+ * Finds where a read that starts at the current batch ends: after the last batch that is below `upTo` and fits into
+ * `maxBytes`.
+ */
 function findEnd(
   header: HeaderReader,
   { index, maxBytes, upTo }: IndexedRead,
@@ -131,7 +132,7 @@ function findEnd(
   let entry = Math.min(index.floorPosition(limit - BATCH_HEADER_BYTES), index.floor(upTo - 1));
   let tooLongAt = -1;
   for (; entry >= 0 && index.positionAt(entry) >= first.to; entry--) {
-    // If the index entry is wrong, the scan starts from the first batch instead and reports the error.
+    // If the index entry is wrong, ignores the index and scans from the first batch of the read.
     if (!header.moveTo(index.positionAt(entry)) || header.lastOffset !== index.offsetAt(entry)) break;
     if (header.nextPosition > limit) {
       tooLongAt = header.position;

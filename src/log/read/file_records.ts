@@ -7,7 +7,7 @@ import { NetworkError } from "../../platform/network/network.ts";
 import type { RecordsSource } from "./log_read.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 
-/** Below this many bytes copying them costs less than sending them from the file. */
+/** The minimum size for sending records directly from their file. For fewer bytes, a copy is cheaper. */
 export const SENT_FROM_BYTES = 32 * 1024;
 
 /** The position of records in a segment, and whether they are still there. */
@@ -16,11 +16,14 @@ export interface RecordsPlace {
   readonly position: number;
   readonly byteLength: number;
   readonly endOffset: number;
-  /** False once the log has been truncated, so the file may hold other records at that position. */
+  /**
+   * Returns false if the log was truncated since the read, because the file may then hold other records at this
+   * position.
+   */
   isIntact(): boolean;
 }
 
-/** A stretch of whole batches in a segment's file. */
+/** A range of whole batches in a segment's file. */
 export class FileRecords implements RecordsSource {
   readonly #place: RecordsPlace;
 
@@ -40,7 +43,9 @@ export class FileRecords implements RecordsSource {
     return this.byteLength >= SENT_FROM_BYTES;
   }
 
-  /** Throws NetworkError when the records are gone: the client must retry. */
+  /**
+   * Copies the records into `target`. Throws NetworkError if they were removed meanwhile; the client must then retry.
+   */
   writeTo(target: Uint8Array): void {
     const { segment, position, byteLength } = this.#place;
     const isWhole = this.#place.isIntact() &&
@@ -53,12 +58,18 @@ export class FileRecords implements RecordsSource {
   }
 }
 
-/** Closes the connection whose client waited for records that the log has lost meanwhile. */
+/**
+ * Returns the error that closes a connection when the records for its response were truncated or deleted before they
+ * were sent.
+ */
 export function recordsCutOff(): NetworkError {
   return new NetworkError("reset", "the log was truncated before the records were sent");
 }
 
-/** The file of a segment, for a response. Throws NetworkError when retention has removed it: the client must retry. */
+/**
+ * Returns the open file of `segment`, for sending a response. Throws NetworkError if retention has removed it; the
+ * client must then retry.
+ */
 export function fileToSend(segment: Segment): DiskFile {
   try {
     return segment.file();

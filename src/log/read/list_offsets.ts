@@ -13,7 +13,7 @@ import type { PartitionLog } from "../partition_log.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
 
-/** The name of this work in metrics. */
+/** The label under which metrics report the time spent on timestamp lookups. */
 const SEARCH = "log: search by time";
 
 /** A record's timestamp and offset. */
@@ -40,7 +40,7 @@ export function offsetForTimestamp(log: PartitionLog, timestampMs: Long): Promis
   }, { isFirstMatch: true });
 }
 
-/** The first of the records that have the largest timestamp of the log. */
+/** Finds the record with the largest timestamp in the log. If there are several, returns the first. */
 export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch> {
   return search(log, function* () {
     const isCut = (segment: Segment) => segment.baseOffset < log.logStartOffset;
@@ -48,15 +48,18 @@ export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch
       log,
       (segment) => isCut(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
     );
-    // Kafka also indexes batches that compaction has emptied. If the index points to such a batch, the batches
-    // themselves must be searched.
+    // "gone" means that no record has the indexed timestamp, because Kafka also indexes batches that compaction has
+    // emptied. In that case, searches again in the batches themselves.
     if (found !== "gone") return found;
     const again = yield* findLargest(log, (each) => largestOfRecords(log, each));
     return again === "gone" ? null : again;
   });
 }
 
-/** The first record with the largest timestamp, using `largestOf` for each segment; or "gone". */
+/**
+ * Finds the first record with the largest timestamp. `largestOf` returns the largest timestamp of one segment. Returns
+ * "gone" if no record has that timestamp any more.
+ */
 function* findLargest(
   log: PartitionLog,
   largestOf: (segment: Segment) => Steps<Long>,
@@ -73,7 +76,10 @@ function* findLargest(
   return best === null ? null : (yield* findInSegment(log, best, bestMs)) ?? "gone";
 }
 
-/** With `isFirstMatch`, the records after the first match do not matter. */
+/**
+ * Runs the timestamp lookup `find`, and handles disk errors and damage. With `isFirstMatch`, damage after the found
+ * record is ignored.
+ */
 async function search(
   log: PartitionLog,
   find: () => Steps<TimestampSearch>,
@@ -82,7 +88,7 @@ async function search(
   if (log.offline !== null || log.closed) return "storage-error";
   try {
     const found = await runSteps(find(), { loop: log.context, what: SEARCH });
-    // A damaged batch may hold the right answer.
+    // Fails the lookup if the log has a damaged range that could contain the correct result.
     const damagedFrom = log.integrity.unreadableFrom(log.logStartOffset)?.from ?? Infinity;
     const isDoubtful =
       damagedFrom < (isFirstMatch && typeof found === "object" ? found?.offset ?? Infinity : Infinity);
@@ -184,7 +190,7 @@ async function findInLargeBatch(
   );
 }
 
-/** The first record in the whole batches of `bytes` that is wanted. */
+/** Finds the first record that matches `wanted` in `bytes`, which holds whole batches. */
 export async function recordInBatches(
   bytes: Uint8Array,
   wanted: WantedRecord,
@@ -199,7 +205,7 @@ export async function recordInBatches(
   return null;
 }
 
-/** Like `recordInBatches` for one batch; other work runs in between. */
+/** Finds the first matching record in one large batch. Yields to the event loop during the search. */
 async function recordInLargeBatch(
   batch: BatchView,
   wanted: WantedRecord,
@@ -214,7 +220,10 @@ async function recordInLargeBatch(
   }
 }
 
-/** Where to look for a record: not older than `timestampMs` and not below `startOffset`. */
+/**
+ * The conditions of a timestamp lookup: the record's timestamp must be at least `timestampMs`, and its offset at least
+ * `startOffset`.
+ */
 export interface WantedRecord {
   readonly timestampMs: Long;
   readonly startOffset: number;
@@ -225,7 +234,7 @@ function firstRecordAt(batch: BatchView, wanted: WantedRecord): TimestampSearch 
   try {
     return finish(recordSteps(batch, new RecordCursor(batch, { maxBytes: AT_ONCE_BYTES }), wanted));
   } catch (error) {
-    // A valid CRC does not prove that the producer wrote valid records.
+    // Decoding can fail despite a valid CRC, because the producer may have written invalid records.
     return isTooLarge(error) ? "large" : "corrupt-message";
   }
 }

@@ -1,4 +1,4 @@
-/** Reads from files, without blocking the event loop. */
+/** Reads records that are not in memory from the segment files, without blocking the event loop. */
 
 import { DiskError } from "../../platform/disk.ts";
 import { BatchCursor } from "../../records/batch.ts";
@@ -27,21 +27,22 @@ export async function loadRecords(
   const { truncations, integrity: { repairs } } = log;
   try {
     const bytes = await log.context.pool.reads.run(() => readFrom(log, fetchOffset, maxBytes, options));
-    // After a truncation the bytes may be half old and half new.
+    // Reads again if the log was truncated meanwhile, because the bytes may mix old and new records.
     if (truncations !== log.truncations) return await readAgain(log, fetchOffset, maxBytes, options);
     if (log.offline !== null || log.closed) return STORAGE_ERROR;
     if (bytes instanceof SegmentDamage) {
       log.noteDamage(`at offset ${fetchOffset}: ${bytes.fault}`, bytes.offset ?? fetchOffset);
       return CORRUPT;
     }
-    // Damage may have been found meanwhile, and this read may have stepped over it.
+    // Reads again if damage was found or repaired meanwhile, because this read may have skipped the damaged records.
     if (
       repairs !== log.integrity.repairs ||
       (log.integrity.unreadableFrom(fetchOffset)?.from ?? Infinity) < options.upTo
     ) {
       return await readAgain(log, fetchOffset, maxBytes, options);
     }
-    // If records were deleted during the read, it is no longer known which of them belong to aborted transactions.
+    // Discards the result if the records were deleted during the read, because the information about their aborted
+    // transactions is gone too.
     const isDeleted = fetchOffset < log.logStartOffset;
     if (bytes.length === 0) return isDeleted ? OUT_OF_RANGE : NO_RECORDS;
     const giveBack = () => log.context.pool.readBuffers.release(bytes);
@@ -56,7 +57,7 @@ export async function loadRecords(
   }
 }
 
-/** Reads from the current segments of the log. */
+/** Repeats a read after the log's segments have changed. */
 async function readAgain(
   log: PartitionLog,
   fetchOffset: number,
@@ -69,7 +70,7 @@ async function readAgain(
 
 const EMPTY = new Uint8Array(0);
 
-/** How many times a read continues after batches without records. */
+/** The maximum number of further reads to skip over empty batches. */
 const MAX_SKIPS = 64;
 
 async function readFrom(
@@ -92,7 +93,10 @@ async function readFrom(
   return last;
 }
 
-/** The offset after the batches if all of them are empty; null when there are no batches or one has a record. */
+/**
+ * Returns the offset after the batches in `bytes` if all of them are empty. Returns null if there are no batches, or if
+ * one has records.
+ */
 function endOfEmpty(bytes: Uint8Array): number | null {
   const cursor = new BatchCursor(bytes);
   let end: number | null = null;
@@ -111,7 +115,7 @@ async function readNext(
 ): Promise<SegmentRead> {
   const { segments } = log;
   let segment: Segment | undefined = segments.list[segments.indexOf(fetchOffset)];
-  // Compaction leaves segments that end before the next segment's base offset.
+  // Tries the following segments too. After compaction, a segment's batches may end before `fetchOffset`.
   while (segment !== undefined && segment.baseOffset < options.upTo) {
     const read = await readFromSegment(log, segment, { ...options, offset: fetchOffset, maxBytes });
     if (read instanceof SegmentDamage) return new SegmentDamage(read.fault, segment.baseOffset);

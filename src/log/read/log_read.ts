@@ -11,14 +11,14 @@ export interface ReadOptions {
   /** Return the first batch even when it alone is larger than `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
   /**
-   * Skip batches without records, which compaction leaves, when a batch with records follows. Some consumers would
-   * advance by only one offset, and others fail on a response that has nothing else. Replicas need these batches.
-   * False by default.
+   * Whether to skip the empty batches that compaction leaves, if a batch with records follows; false by default. On a
+   * response with only empty batches, some consumers fail, and others advance by just one offset. Replicas need the
+   * empty batches.
    */
   readonly skipEmptyBatches?: boolean;
   /**
-   * Read only batches whose leader epochs match this log's epochs: a replica that copies the batches learns epochs from
-   * them, and no checksum covers epochs. False by default.
+   * Whether to verify each batch's leader epoch against the log's epoch cache; false by default. A follower takes its
+   * epochs from the batches, and no checksum covers them.
    */
   readonly checkEpochs?: boolean;
 }
@@ -34,11 +34,11 @@ export interface RecordsSource extends BytesSource {
 /** Whole batches, starting with the batch that holds the requested offset. Empty if there is nothing to read yet. */
 export interface ReadRecords {
   readonly kind: "records";
-  /** The records are valid only until they are written. Write them once, and soon. */
+  /** The records. Write them to the response exactly once and without delay; afterwards they are invalid. */
   readonly records: RecordsSource;
 }
 
-/** The bytes are not in memory. */
+/** The result of a read whose records are not in memory and must be loaded from the disk. */
 export interface ColdRead {
   readonly kind: "cold";
   /** Reads the records without blocking the event loop. */
@@ -57,13 +57,13 @@ export interface ReadRefused {
 
 export type LogRead = ReadRecords | ColdRead | ReadRefused;
 
-/** Borrowed bytes of at least this size are written without a copy. */
+/** Pooled buffers of at least this size are sent without a copy. */
 const HELD_FROM_BYTES = 64 * 1024;
 
 /** Batches in a buffer that is returned to its pool after they are written. */
 export class BorrowedBytes implements RecordsSource {
   readonly byteLength: number;
-  /** Null once written. */
+  /** The batches; null after they were written to a response. */
   #bytes: Uint8Array | null;
   readonly #giveBack: () => void;
 
@@ -81,7 +81,10 @@ export class BorrowedBytes implements RecordsSource {
     return end;
   }
 
-  /** For fewer bytes, a copy costs less than a separate write. */
+  /**
+   * Hands over the buffer, so that it is sent without a copy. Returns null for a small buffer, where a copy costs less
+   * than a separate write.
+   */
   hold(): HeldMemory | null {
     const bytes = this.#bytes;
     assert(bytes !== null, "records are written once");

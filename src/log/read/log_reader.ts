@@ -13,7 +13,7 @@ import {
   STORAGE_ERROR,
 } from "./log_read.ts";
 
-/** A reader this close to the end of a log will soon read what is appended next. */
+/** A reader within this many bytes of the log end will soon need new appends, so they are cached. */
 const NEAR_END_BYTES = 8 * 1024 * 1024;
 
 /** See {@link PartitionLog.read}. */
@@ -32,7 +32,7 @@ export function readLog(
   if (isNearEnd(log, fetchOffset)) tail.onReader();
   if (fetchOffset >= upTo) return NO_RECORDS;
   const { minOneBatch } = options;
-  // A fetch still reads its remaining partitions when its response is already full. These reads return no records.
+  // Returns at once if no space is left. A fetch also reads its remaining partitions after its response is full.
   if (maxBytes <= 0 && !minOneBatch) return NO_RECORDS;
   if (fetchOffset >= tail.firstOffset) {
     const records = tail.slice(fetchOffset, maxBytes, { upTo, minOneBatch });

@@ -4,33 +4,33 @@
  */
 
 interface ReadBuffersOptions {
-  /** Sizes are multiples of this, so that a buffer fits the next read too. */
+  /** Buffer sizes are rounded up to a multiple of this, so that buffers can be reused for reads of similar size. */
   readonly stepBytes: number;
   /** How many bytes of buffers are kept for the next reads. */
   readonly keptBytes: number;
-  /** Whether other threads may write into them. False by default. */
+  /** Whether the buffers are SharedArrayBuffers, which other threads can write to. False by default. */
   readonly isShared?: boolean;
 }
 
-/** For reads of segment files. A response holds one buffer for each partition. */
+/** The pool settings for reads of segment files. A response holds one buffer for each partition. */
 const OF_FILES: ReadBuffersOptions = { stepBytes: 64 * 1024, keptBytes: 6 * 1024 * 1024 };
 /** How many free buffers are kept at most. */
 const KEPT_COUNT = 64;
 
-/** Lends buffers. The garbage collector frees those that are not given back. */
+/** A buffer pool. Buffers that are never released are freed by the garbage collector. */
 export class ReadBuffers {
   readonly #options: ReadBuffersOptions;
   /** The free buffers, in the order of their release. */
   readonly #free: ArrayBufferLike[] = [];
   #freeBytes = 0;
-  /** The number of users of each lent buffer. */
+  /** The reference count of each buffer that is in use. */
   readonly #lent = new WeakMap<ArrayBufferLike, number>();
 
   constructor(options = OF_FILES) {
     this.#options = options;
   }
 
-  /** `length` bytes of unspecified content. */
+  /** Returns a buffer of `length` bytes from the pool. Its content is not cleared. */
   acquire(length: number): Uint8Array {
     const { stepBytes, isShared } = this.#options;
     const Memory = isShared === true ? SharedArrayBuffer : ArrayBuffer;
@@ -39,13 +39,13 @@ export class ReadBuffers {
     return new Uint8Array(buffer, 0, length);
   }
 
-  /** Lends the buffer that contains `bytes` to one more user, who must also release it. */
+  /** Increments the reference count of a pooled buffer. The additional user must call `release` too. */
   share({ buffer }: Uint8Array): void {
     const users = this.#lent.get(buffer);
     if (users !== undefined) this.#lent.set(buffer, users + 1);
   }
 
-  /** The smallest free buffer that is large enough. */
+  /** Removes and returns the smallest free buffer of at least `length` bytes; null if there is none. */
   #take(length: number): ArrayBufferLike | null {
     const free = this.#free;
     let best = -1;
@@ -58,8 +58,8 @@ export class ReadBuffers {
   }
 
   /**
-   * Releases the buffer that contains `bytes` for one of its users. Ignores bytes that were not lent, or that all users
-   * have released.
+   * Decrements the reference count of a buffer, and returns it to the pool at zero. Ignores buffers that are not from
+   * this pool or are already free.
    */
   release({ buffer }: Uint8Array): void {
     const users = this.#lent.get(buffer);

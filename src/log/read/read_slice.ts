@@ -8,7 +8,7 @@ const SLICE_BYTES = 256 * 1024;
 
 /**
  * Reads whole batches, starting with the batch that holds `offset`. Returns at least one batch if any exists below
- * `upTo`. Throws if it cannot.
+ * `upTo`. Throws if the read fails.
  */
 export async function readSlice(log: PartitionLog, offset: number, upTo: number): Promise<Uint8Array> {
   const first = log.read(offset, SLICE_BYTES, { upTo, minOneBatch: true, checkEpochs: log.isRepairable });

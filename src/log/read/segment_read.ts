@@ -1,4 +1,4 @@
-/** Reads batches from a segment's file, where they are not in memory. */
+/** Reads batches that are not cached in memory from a segment's file. */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../records/batch.ts";
 import { firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
@@ -20,7 +20,7 @@ export interface SegmentReadOptions extends ReadOptions {
   readonly index: OffsetIndex;
 }
 
-/** Facts that the read batches must match. */
+/** What the log knows about a segment. The batches read from the file are checked against it. */
 export interface SegmentTruth {
   /** The exclusive end offset of the segment. */
   readonly endOffset: number;
@@ -33,7 +33,7 @@ export interface SegmentTruth {
 /** The file differs from the records that were written to it, or from the index. */
 export class SegmentDamage {
   readonly fault: string;
-  /** The base offset of the segment, if the reader has added it. */
+  /** The base offset of the damaged segment, if known. */
   readonly offset: number | undefined;
 
   constructor(fault: string, offset?: number) {
@@ -43,13 +43,16 @@ export class SegmentDamage {
 }
 
 /**
- * Whole valid batches in a buffer of {@link Segment.readBuffers}, or the reason for the failure. The buffer is empty if
- * the first batch cannot be returned yet.
+ * The result of a segment read: valid batches in a buffer from {@link Segment.readBuffers}, or the damage found. The
+ * buffer is empty if the first batch exceeds the offset or size limit of the read.
  */
 export type SegmentRead = Uint8Array | SegmentDamage;
 
 const EMPTY = new Uint8Array(0);
-/** The only damage that a rebuilt index may repair. */
+/**
+ * The error for an index entry that points to the wrong batch. It is the only damage that rebuilding the index can
+ * repair.
+ */
 export const MISLED = new SegmentDamage("the index points to the wrong batch");
 const MISSING = new SegmentDamage("found a different batch at the expected position");
 const SHORTENED = new SegmentDamage("the file is shorter than expected");
@@ -73,7 +76,8 @@ export async function readSegment(
     const bytes = await readUpTo(segment, position, Math.min(maxBytes + SLACK_BYTES, remaining));
     const batch = new BatchView(bytes);
     if (entry >= 0 && position === index.positionAt(entry)) {
-      // An index that points too far ahead would hide records.
+      // Checks that the index entry matches its batch. An entry that points too far ahead would make the read skip
+      // records.
       if (!hasHeader(batch, remaining) || batch.lastOffset !== index.offsetAt(entry)) return MISLED;
       search.nextOffset = batch.baseOffset;
     }
@@ -102,7 +106,10 @@ export async function readSegment(
   return search.isMissing(truth.endOffset) ? MISSING : null;
 }
 
-/** Verifies the wanted part of a buffer and returns that part. `position` is where the buffer begins in the file. */
+/**
+ * Verifies the requested batches in `bytes`, and returns them or the damage. `position` is the file position of
+ * `bytes`.
+ */
 function sound(segment: Segment, bytes: Uint8Array, wanted: BatchesWanted, position: number): SegmentRead {
   const end = endOfSound(bytes, wanted);
   if (typeof end === "string") {
@@ -113,7 +120,10 @@ function sound(segment: Segment, bytes: Uint8Array, wanted: BatchesWanted, posit
   return bytes.subarray(wanted.from, end);
 }
 
-/** Whether the header of a batch was read. `remaining` counts the segment's bytes from the start of the buffer. */
+/**
+ * Returns true if the buffer contains the header of the current batch. `remaining` is the number of bytes from the
+ * start of the buffer to the end of the segment.
+ */
 function hasHeader({ at, bytes }: BatchView, remaining: number): boolean {
   return at < remaining && bytes.length - at >= headerBytes(remaining - at);
 }
@@ -140,15 +150,18 @@ class OffsetSearch {
     this.nextOffset = segment.baseOffset;
   }
 
-  /** Whether the offset may belong to a misplaced batch, given that there is no other batch before `to`. */
+  /**
+   * Returns true if the requested offset may be inside a skipped batch with wrong offsets. `to` is where the next
+   * correctly placed batch begins.
+   */
   isMissing(to: number): boolean {
     const mayBe = this.#misplaced.mayFill({ from: this.nextOffset, to });
     return mayBe && this.#offset < to && !this.#truth.readsPastGaps;
   }
 
   /**
-   * Advances `batch`, which was read at `position`. True when it reaches the wanted batch; false when its header is
-   * outside the buffer.
+   * Advances `batch` through its buffer, which was read at the file position `position`. Returns true at the requested
+   * batch, and false if the next header is outside the buffer.
    */
   async run(batch: BatchView, position: number): Promise<boolean | SegmentDamage> {
     const remaining = this.#segment.sizeBytes - position;
@@ -166,8 +179,8 @@ class OffsetSearch {
         if (lastOffset >= this.#offset) {
           if (baseOffset <= this.#offset) return true;
           if (isMissing) return MISSING;
-          // If damage has lowered the end offset of the previous batch, that looks like a gap. So its checksum is
-          // verified.
+          // Verifies the checksum of the previous batch before accepting an offset gap. Corruption that lowers that
+          // batch's last offset would look like a gap.
           const isHidden = previousAt >= 0 && verifyBatch(bytes, previousAt) === "crc mismatch";
           return isHidden ? MISSING : true;
         }
@@ -180,7 +193,7 @@ class OffsetSearch {
     return batch.at > 0 ? false : SHORTENED;
   }
 
-  /** Where the batch after the given one begins; null when there is none. */
+  /** Returns the base offset of the batch that follows the given batch, or null if there is none. */
   async #offsetBehind({ bytes, at, sizeBytes }: BatchView, position: number): Promise<number | null> {
     const next = at + sizeBytes;
     const { sizeBytes: end } = this.#segment;

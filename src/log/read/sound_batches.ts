@@ -11,21 +11,21 @@ import type { KnownEpochs } from "../files/leader_epoch_cache.ts";
 export interface BatchesWanted {
   /** The start of the first batch, which is known to be correctly placed. */
   readonly from: number;
-  /** How many bytes may be taken. */
+  /** The maximum total size of the returned batches. */
   readonly maxBytes: number;
   /** All batches must end before this offset. */
   readonly upTo: number;
   /** Where the next segment begins, or the log ends. */
   readonly endOffset: number;
-  /** The number of segment bytes from the start of the buffer on. */
+  /** The number of bytes from the start of the buffer to the end of the segment. */
   readonly remaining: number;
   /** The leader epochs that the batches must match; null to skip this check. */
   readonly epochs: KnownEpochs | null;
 }
 
 /**
- * Returns the end of the valid batches, or the damage. If a batch is damaged, the batches before it are not returned
- * either, because the damaged batch may be their abort marker.
+ * Verifies the batches in `bytes`, and returns the position where they end, or a description of the damage. If one
+ * batch is damaged, the batches before it are withheld too, because it may be their abort marker.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;
@@ -39,7 +39,8 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
     if (end > from) {
       const leavesGap = firstOffsetOf(batch, nextOffset) > nextOffset;
       const following = leavesGap ? offsetAt(bytes, end + batch.sizeBytes, remaining) : null;
-      // The read ends here. The next read begins with this batch and checks its offsets.
+      // Stops before a batch that follows an offset gap, if the next header is not in the buffer. The next read starts
+      // at this batch and can check its offsets.
       if (following === undefined) break;
       if (isMisplaced(batch, { from: nextOffset, to: endOffset }, following)) break;
     }
@@ -52,15 +53,15 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
 }
 
 /**
- * The base offset of the batch at `at`; null if there is no batch, undefined if it was not read. `remaining` counts the
- * segment's bytes from the start of the buffer.
+ * Returns the base offset of the batch at `at`: null if there is no batch, undefined if its header is not in `bytes`.
+ * `remaining` is the number of bytes from the start of `bytes` to the end of the segment.
  */
 export function offsetAt(bytes: Uint8Array, at: number, remaining: number): number | null | undefined {
   if (at < remaining && bytes.length - at < headerBytes(remaining - at)) return undefined;
   return checkFrame(bytes, at, remaining) === null ? new BatchView(bytes, at).baseOffset : null;
 }
 
-/** The fault of a batch; null when it is as it was written. */
+/** Verifies a batch's checksum and leader epoch. Returns a description of the fault, or null if the batch is valid. */
 function faultOf(batch: BatchView, epochs: KnownEpochs | null): string | null {
   const { baseOffset, lastOffset, partitionLeaderEpoch } = batch;
   const fault = verifyBatch(batch.bytes, batch.at);

@@ -16,19 +16,19 @@ const LARGEST_CHUNK_BYTES = 1024 * 1024;
  */
 const UNREAD_BYTES = 16 * 1024 * 1024;
 /**
- * A smaller limit that applies until the end of a log is first read. Otherwise thousands of unread logs would evict the
- * logs that have readers.
+ * The cache limit for a log whose end has never been read. It is small, so that thousands of unread logs do not evict
+ * the logs that have readers.
  */
 const NEVER_READ_BYTES = 4 * 1024;
-/** Larger appends get their own chunk, whose size is a multiple of this. */
+/** An append that exceeds the largest chunk size gets its own chunk, whose size is a multiple of this value. */
 const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 
 /** Recently appended batches of one segment, contiguous in its file. */
 export interface TailChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /**
-   * The slot's generation changes when the buffer is reused for another chunk. This lets a slice that is not yet
-   * written detect the reuse.
+   * The reusable buffer behind this chunk. Its generation changes on reuse, which lets an unsent slice detect that its
+   * bytes were overwritten.
    */
   readonly slot: ChunkSlot;
   readonly generation: number;
@@ -46,13 +46,13 @@ export interface TailChunk {
   batchCount: number;
 }
 
-/** A buffer that chunks use one after the other. */
+/** A buffer that is reused for one chunk after another. */
 interface ChunkSlot {
   readonly bytes: Uint8Array<ArrayBuffer>;
   generation: number;
 }
 
-/** The budget that all logs share. */
+/** The memory budget and eviction order of the tail cache, shared by all logs. */
 export class TailCache {
   readonly budgetBytes: number;
   #usedBytes = 0;
@@ -96,9 +96,9 @@ export class TailCache {
 }
 
 /**
- * Part of a chunk, or of several consecutive chunks. The bytes stay unchanged if the log is truncated or deleted before
- * they are written. If the buffer was reused meanwhile, the slice reads from the file instead. That works only if the
- * file still has the records.
+ * A range of cached batches, in one chunk or several consecutive chunks. Its bytes stay valid even if the log is
+ * truncated or deleted before they are sent. If a chunk's buffer was reused meanwhile, the slice reads from the file
+ * instead, which fails if the records are gone.
  */
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
@@ -135,7 +135,9 @@ export class TailSlice implements RecordsSource {
     return holdRange({ segment, position: from, byteLength, isIntact: this.#chunk.owner.watch() });
   }
 
-  /** Throws NetworkError when the records are gone: the client must retry. */
+  /**
+   * Copies the records into `target`. Throws NetworkError if they were removed meanwhile; the client must then retry.
+   */
   writeTo(target: Uint8Array): void {
     const { slot, generation, bytes, segment, position, owner } = this.#chunk;
     if (slot.generation === generation) {
@@ -143,7 +145,7 @@ export class TailSlice implements RecordsSource {
     } else {
       if (owner.truncations() !== this.#truncations) throw recordsCutOff();
       const part = target.subarray(0, this.#length);
-      // The file of a removed segment may be half gone.
+      // Checks for a short read, because the file of a removed segment is deleted piece by piece.
       if (fileToSend(segment).readNow(part, position + this.#from) < this.#length) throw recordsCutOff();
     }
     this.#rest?.writeTo(target.subarray(this.#length));
@@ -151,21 +153,21 @@ export class TailSlice implements RecordsSource {
 }
 
 /**
- * The interface of a tail for all code except the log itself. That code can read the tail, and can clear it, which only
- * makes reads slower.
+ * The view of a log's tail cache for code outside the log. It allows reading, and also clearing, which is harmless
+ * because it only makes reads slower.
  */
 export type RecentRecords = Pick<LogTail, "firstOffset" | "slice" | "onReader" | "clear">;
 
-/** The tail of one log: chunks whose offsets follow each other up to the log end offset. */
+/** The tail cache of one log: consecutive chunks that reach up to the log end offset. */
 export class LogTail {
   readonly #cache: TailCache;
   #chunks: TailChunk[] = [];
   #nextChunkBytes = SMALLEST_CHUNK_BYTES;
   #current: TailChunk | null = null;
-  /** How many more bytes are cached unless a reader comes. */
+  /** How many more appended bytes may be cached. Each read near the log end resets this allowance. */
   #allowedBytes = NEVER_READ_BYTES;
 
-  /** The number of truncations of the log. */
+  /** Returns how often the log has been truncated. */
   readonly truncations: () => number;
 
   constructor(cache: TailCache, truncations: () => number = () => 0) {
@@ -189,7 +191,7 @@ export class LogTail {
     return this.#chunks.length === 0 ? Infinity : this.#chunks[0]!.baseOffset;
   }
 
-  /** A reader is at or near the end of the log, so the next appends are worth a copy in memory. */
+  /** Called when a client reads at or near the end of the log. Allows the next appends to be cached. */
   onReader(): void {
     this.#allowedBytes = UNREAD_BYTES;
   }
@@ -262,9 +264,9 @@ export class LogTail {
   }
 
   /**
-   * The whole batches below `upTo`, from the one that holds `offset` on; null when there are none. They take at most
-   * `maxBytes`, unless the first batch alone is larger and `minOneBatch` allows that. The caller has checked that
-   * `offset` is in the tail. The slice ends with the segment.
+   * Returns whole batches below `upTo`, starting with the one that holds `offset`; null if there are none. The result
+   * stays within one segment and within `maxBytes`, except that `minOneBatch` allows a larger first batch. `offset`
+   * must be in the cache.
    */
   slice(offset: number, maxBytes: number, { upTo, minOneBatch }: ReadOptions): TailSlice | null {
     let index = this.#chunkOf(offset);
@@ -299,14 +301,14 @@ export class LogTail {
     return new TailSlice(first, from, to, rest);
   }
 
-  /** The number of the first chunk that reaches beyond `offset`. */
+  /** Returns the index of the first chunk that ends after `offset`. */
   #chunkOf(offset: number): number {
     let index = this.#chunks.length - 1;
     while (index > 0 && this.#chunks[index - 1]!.nextOffset > offset) index--;
     return index;
   }
 
-  /** Drops everything up to the last of these segments, which are no longer part of the log. */
+  /** Evicts the chunks of `segments`, which were removed from the log, and all older chunks. */
   dropSegments(segments: readonly Segment[]): void {
     const last = this.#chunks.findLast((chunk) => segments.includes(chunk.segment));
     if (last !== undefined) this.dropThrough(last);
@@ -333,11 +335,14 @@ function sizeClass(bytes: number): number {
   return 2 ** Math.ceil(Math.log2(Math.max(bytes, SMALLEST_CHUNK_BYTES)));
 }
 
-/** Which number of a batch's pair in {@link TailChunk.batches} to compare. */
+/** The positions of the two values within a pair of {@link TailChunk.batches}. */
 const START = 0;
 const LAST_OFFSET = 1;
 
-/** The first batch whose `number` is not below `least`; the count when there is none. Without closures, for speed. */
+/**
+ * Returns the index of the first batch whose start position or last offset (selected by `number`) is at least `least`.
+ * Returns `batchCount` if there is none. The binary search is written inline, for speed.
+ */
 function findBatch({ batches, batchCount }: TailChunk, number: 0 | 1, least: number): number {
   let low = 0;
   let high = batchCount;
@@ -349,7 +354,10 @@ function findBatch({ batches, batchCount }: TailChunk, number: 0 | 1, least: num
   return low;
 }
 
-/** Where a batch begins in the chunk; the end of the chunk for the index after the last batch. */
+/**
+ * Returns the position in the chunk of the batch with index `batch`. For the index after the last batch, returns the
+ * chunk's length.
+ */
 function startOf(chunk: TailChunk, batch: number): number {
   return batch === chunk.batchCount ? chunk.length : chunk.batches[batch * 2]!;
 }
@@ -359,7 +367,10 @@ function batchStart(chunk: TailChunk, offset: number): number {
   return startOf(chunk, findBatch(chunk, LAST_OFFSET, offset - chunk.baseOffset));
 }
 
-/** The end of the last whole batch that lies below `upTo` and ends at most `maxBytes` after `from`. */
+/**
+ * Returns the position where a read from `from` ends. The read includes only whole batches that are below the offset
+ * `upTo` and fit into `maxBytes`.
+ */
 function batchesEnd(chunk: TailChunk, from: number, maxBytes: number, upTo: number): number {
   const end = upTo >= chunk.nextOffset ? chunk.length : batchStart(chunk, upTo);
   if (end - from <= maxBytes) return Math.max(from, end);
@@ -374,7 +385,10 @@ function endOffsetAt(chunk: TailChunk, end: number): number {
   return next === 0 ? -1 : chunk.baseOffset + chunk.batches[next * 2 - 1]! + 1;
 }
 
-/** Where the batch at `from` ends; `from` itself when it is not below `upTo`. */
+/**
+ * Returns the end position of the batch at `from`. Returns `from` if that batch is not entirely below the offset
+ * `upTo`.
+ */
 function oneBatchEnd(chunk: TailChunk, from: number, upTo: number): number {
   const limit = upTo >= chunk.nextOffset ? chunk.length : batchStart(chunk, upTo);
   return from >= limit ? from : startOf(chunk, findBatch(chunk, START, from + 1));

@@ -6,7 +6,10 @@ import { BATCH_HEADER_BYTES, BatchView, checkFrame, MAGIC_AT } from "../../recor
 
 const WINDOW_BYTES = 256 * 1024;
 const MAGIC = 2;
-/** Records may be made to look like headers, and each candidate costs a checksum. */
+/**
+ * The search gives up after this many false matches. A record can be crafted to look like a batch header, and each
+ * match costs a checksum.
+ */
 const MAX_CANDIDATES = 1000;
 
 export interface BatchSearch {
@@ -18,7 +21,7 @@ export interface BatchSearch {
   readonly from: number;
   /** The size of the file. */
   readonly to: number;
-  /** Whether a batch may have these offsets. */
+  /** Returns true if the offsets of `batch` are plausible at this point of the segment. */
   readonly fits: (batch: BatchView) => boolean;
   /**
    * Accepts only a batch that continues the offsets of the damaged batch, because a torn write may contain any bytes.
@@ -28,14 +31,14 @@ export interface BatchSearch {
   readonly isSound: (position: number) => Steps<boolean>;
 }
 
-/** The position of the next sound batch; null when there is none. Throws DiskError. */
+/** Returns the position of the next valid batch, or null if there is none. Throws DiskError. */
 export function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch): Steps<number | null> {
   const { damagedAt, to, fits, isSound } = search;
   const damaged = yield* headerAt(file, damagedAt);
   if (damaged === null && search.mustContinue) return null;
   const continues = (batch: BatchView) => batch.baseOffset === damaged?.nextOffset;
-  // Tries the damaged batch's length first, because it is usually right. A byte-by-byte search could mistake a batch
-  // embedded in a record for a batch of the log.
+  // First tries the position that the damaged batch's length field points to, because that field is usually intact. A
+  // byte-by-byte search could mistake a batch embedded in a record for a batch of the log.
   if (damaged !== null && checkFrame(damaged.bytes, 0, to - damagedAt) === null) {
     const position = damagedAt + damaged.sizeBytes;
     const next = yield* headerAt(file, position);
@@ -58,7 +61,10 @@ export function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch
   return null;
 }
 
-/** The first position from `from` on at which a batch would have the right magic; Infinity for none. */
+/**
+ * Returns the first position at or after `from` where a batch could start, judging by its magic byte. Returns Infinity
+ * if there is none.
+ */
 function nextMagic(window: Uint8Array, from: number): number {
   const at = window.indexOf(MAGIC, from + MAGIC_AT);
   return at < 0 ? Infinity : at - MAGIC_AT;

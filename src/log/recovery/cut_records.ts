@@ -1,8 +1,8 @@
 /**
- * Keeps the bytes that a recovery or a repair cuts out of a log in files beside the log, until an operator has seen
- * them. They are nearly always part of a batch whose write a crash interrupted. The files are named after the segment
- * and the time, such as `00000000000000000042.log.1700000000000.cut`, and Kafka ignores them. Files beyond the limits
- * are removed, oldest first.
+ * Saves the bytes that recovery or repair removes from a log in `.cut` files, so that an operator can inspect them.
+ * They are nearly always a batch whose write was interrupted by a crash. A file is named after the segment and the
+ * time, such as `00000000000000000042.log.1700000000000.cut`, and Kafka ignores it. If there are too many files or
+ * bytes, the oldest files are removed.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -11,7 +11,7 @@ import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 import type { Segment } from "../segments/segment.ts";
 
-/** The limits of the files that a log keeps. */
+/** The limits on the number and total size of the `.cut` files of one log. */
 export const MAX_CUT_FILES = 16;
 const MAX_CUT_BYTES = 1024 * 1024 * 1024;
 
@@ -35,7 +35,7 @@ export class CutRecords {
     return this.#failure === null ? kept : `${kept}; not kept: ${this.#failure}`;
   }
 
-  /** Keeps a copy of the bytes between some positions of a segment. A full or failing disk does not stop the caller. */
+  /** Copies the byte ranges `parts` of a segment into a new `.cut` file. Disk errors are recorded, not thrown. */
   async keep(
     segment: Segment,
     parts: readonly { readonly from: number; readonly to: number }[],
@@ -69,7 +69,7 @@ export class CutRecords {
     }
   }
 
-  /** Keeps a whole segment, whose file gets another name. */
+  /** Keeps a whole segment by renaming its file to a `.cut` file. */
   keepWhole(segment: Segment): void {
     if (segment.sizeBytes === 0) return;
     const path = this.#pathFor(segment);
@@ -108,7 +108,7 @@ export class CutRecords {
   }
 }
 
-/** The files among `names` that hold records that were cut off, the oldest first. */
+/** Returns the `.cut` files among `names`, oldest first. */
 function cutFilesOf(names: readonly string[]): string[] {
   const timeOf = (name: string) => Number(/\.(\d+)\.cut$/.exec(name)?.[1] ?? NaN);
   return names.filter((name) => !Number.isNaN(timeOf(name)))

@@ -6,12 +6,12 @@ import type { Segment } from "../segments/segment.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
 /**
- * Adds the epochs of consecutive batches. No checksum covers epochs, so an epoch that both neighbours contradict is
- * ignored.
+ * Adds the leader epochs of consecutive batches to the epoch cache. No checksum covers epochs, so a batch's epoch is
+ * ignored if it is out of order with both neighbouring batches.
  */
 export class EpochLearner {
   readonly #epochs: LeaderEpochCache;
-  /** A change of the epoch that waits for the next batch. */
+  /** An epoch change that is not recorded yet, because the next batch must confirm it. */
   #change: EpochEntry | null = null;
 
   constructor(epochs: LeaderEpochCache) {
@@ -34,7 +34,7 @@ export class EpochLearner {
     if (epoch !== this.#epochs.latestEpoch) this.#change = { epoch, startOffset };
   }
 
-  /** To be called after the last batch. */
+  /** Records the pending epoch change. Call it after the last batch. */
   finish(): void {
     if (this.#change !== null) this.#epochs.learn(this.#change.epoch, this.#change.startOffset);
     this.#change = null;
@@ -42,8 +42,9 @@ export class EpochLearner {
 }
 
 /**
- * Adds the missing epochs from `logStartOffset` up to the first offset that `epochs` knows, or up to `logEndOffset`.
- * The epoch file may be missing, or may have been written for a log start offset that a crash lost. Throws DiskError.
+ * Reads the leader epochs that are missing at the start of `epochs` from the batches. It covers the offsets from
+ * `logStartOffset` to the first known epoch, or to `logEndOffset`. Epochs are missing if their file is gone, or if a
+ * crash lost a later log start offset. Throws DiskError.
  */
 export function* completeEpochs(
   epochs: LeaderEpochCache,

@@ -1,4 +1,6 @@
-/** The segments in the directory of a log that is being opened, compared with its inventory. */
+/**
+ * Lists the segments in the directory of a log that is being opened, and compares them with the log's inventory file.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import { readIfPresent } from "../files/checkpoint_file.ts";
@@ -22,7 +24,7 @@ import { baseName, join } from "../files/paths.ts";
 import { UNREAD } from "../append/roll_policy.ts";
 import { Segment } from "../segments/segment.ts";
 
-/** The facts of the checkpoint files about the start of a log. */
+/** What the checkpoint files say about the start offset of a log. */
 interface SavedStart {
   readonly logStartOffset: number;
   readonly cleanShutdown: boolean;
@@ -31,15 +33,18 @@ interface SavedStart {
 
 /** The files of a log. */
 export class FoundSegments {
-  /** Ascending. */
+  /** The segments, sorted by base offset. */
   readonly list: Segment[] = [];
   readonly names: readonly string[];
   readonly #context: LogContext;
   readonly #directory: string;
-  /** The paths of deleted segments. These files record the deletion until the inventory does. */
+  /**
+   * The paths of `.log.deleted` files. They are kept until the inventory is saved, because they prove that the deletion
+   * was intended.
+   */
   readonly #deleted: string[] = [];
 
-  /** Removes the leftovers of operations that a crash interrupted. Throws DiskError. */
+  /** Lists the segments, and removes temporary files of operations that a crash interrupted. Throws DiskError. */
   constructor(context: LogContext, directory: string, names: readonly string[]) {
     this.#context = context;
     this.#directory = directory;
@@ -57,7 +62,7 @@ export class FoundSegments {
     }
     this.list.sort((a, b) => a.baseOffset - b.baseOffset);
     const last = this.list.at(-1);
-    // The creation time of the last segment is not stored, but it is no later than its last write.
+    // Uses the modification time of the last segment as its creation time, which is not stored and cannot be later.
     if (last !== undefined) {
       last.createdMs -= Math.max(0, context.clock.wallMs() - disk.modifiedMs(last.path(LOG_SUFFIX)));
     }
@@ -76,8 +81,9 @@ export class FoundSegments {
   }
 
   /**
-   * The log start offset. Its checkpoint has no checksum, but a clean stop also stores the offset in the first leader
-   * epoch. If the two differ, the lower one wins, so that a wrong number deletes no record.
+   * Returns the log start offset, cross-checked with the leader epoch file. The start offset checkpoint has no
+   * checksum, but after a clean shutdown the first leader epoch starts at the same offset. If the two differ, the lower
+   * is used, so that a corrupt number deletes no records.
    */
   confirmedStart([first]: readonly EpochEntry[], saved: SavedStart): number {
     const { logStartOffset } = saved;
@@ -118,7 +124,7 @@ export class FoundSegments {
     return findings;
   }
 
-  /** Drops the indexes of aborted transactions that differ from the inventory, so that they are built again. */
+  /** Drops each aborted-transaction index whose checksum differs from the inventory, so that it is rebuilt. */
   compareAborted(
     { closed, aborted }: Holdings,
     { cleanShutdown }: { readonly cleanShutdown: boolean },
@@ -136,7 +142,7 @@ export class FoundSegments {
     }
   }
 
-  /** Throws DiskError. */
+  /** Removes the `.log.deleted` files. Throws DiskError. */
   removeDeleted(): void {
     for (const path of this.#deleted) this.#context.disk.remove(path);
   }
@@ -148,8 +154,8 @@ export class FoundSegments {
     segment.sealed = true;
     segment.firstTimestamp = UNREAD;
     segment.maxTimestamp = NaN;
-    // Somebody removed the indexes to have them rebuilt, as one does with Kafka. The aborted-transaction index may have
-    // been removed too.
+    // If the offset index is missing, rebuilds the aborted-transaction index too. An operator may have deleted all
+    // index files to have them rebuilt, as is common with Kafka.
     if (!names.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX)) segment.abortedTxns = null;
     if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);
     return segment;

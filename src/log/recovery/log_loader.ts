@@ -40,7 +40,7 @@ export interface OpenLogOptions {
   readonly recoveryPoint: number;
   /** From `log-start-offset-checkpoint`; 0 when it has no entry. */
   readonly logStartOffset: number;
-  /** True when that file is missing or corrupt. */
+  /** True if `log-start-offset-checkpoint` is missing or corrupt. */
   readonly isStartUnknown?: boolean;
   /** From `replication-offset-checkpoint`; 0 when it has no entry. */
   readonly highWatermark: number;
@@ -60,7 +60,7 @@ export async function openLog(context: LogContext, options: OpenLogOptions): Pro
   return await runSteps(loadLog(context, options), { loop: context, what: "log: recovery" });
 }
 
-/** The steps of {@link openLog}. */
+/** Opens a log like {@link openLog}, as a generator that yields between steps. */
 export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<PartitionLog> {
   const { directory } = options;
   if (!context.disk.exists(directory)) {
@@ -72,7 +72,7 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
   try {
     return yield* openFound(context, found, options);
   } catch (error) {
-    // Closes the files of this log, because the other logs can continue without it.
+    // Closes this log's files after the failure, because the process may keep running with its other logs.
     for (const segment of found.list) segment.close();
     throw error;
   }
@@ -102,8 +102,8 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
     log.readsPastGaps = true;
   }
   if (log.isShort) log.integrity.formerEpochs = savedEpochs;
-  // If the log has no inventory yet, it is saved later in the background, because thousands of logs may be opened for
-  // the first time.
+  // Saves the inventory now only if it already exists or the log is damaged. A first inventory is saved later in the
+  // background, because thousands of logs may need one.
   if (holdings !== null || log.isShort || log.integrity.needsRepair) yield log.saveInventory();
   found.removeDeleted();
   return log;
@@ -124,7 +124,8 @@ function markDamage(
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
   integrity.onDeleted(logStartOffset);
   integrity.isEndProven = options.cleanShutdown && opened.intact;
-  // A power cut may lose records above the recovery point; that does not count as damage.
+  // Expects the log to reach its high watermark only if no power cut is possible. A power cut may lose records above
+  // the recovery point, and that is not damage.
   const written = options.isAllWritten ? options.highWatermark : 0;
   const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
   const { expectedEnd } = integrity;
@@ -133,7 +134,9 @@ function markDamage(
   if (log.isShort) options.onLoss?.();
 }
 
-/** Puts a log together from its segments and the files beside them. `epochs` is null without a readable file. */
+/**
+ * Builds a log from its segments and auxiliary files. `epochs` is null if the leader epoch file is missing or corrupt.
+ */
 function* assemble(
   context: LogContext,
   found: FoundSegments,
@@ -151,14 +154,14 @@ function* assemble(
     list = [createSegment(context, directory, logEndOffset)];
   }
   const logStartOffset = Math.max(options.logStartOffset, list[0]!.baseOffset);
-  // Finishes the removal of old segments. It takes several steps, and a crash may have interrupted it.
+  // Removes segments below the log start offset, in case a crash interrupted their removal.
   const first = list.findLastIndex(({ baseOffset }) => baseOffset <= logStartOffset);
   for (const segment of list.slice(0, first)) segment.removeFiles();
   list = list.slice(first);
   epochs.truncateFromStart(logStartOffset);
   epochs.truncateFromEnd(logEndOffset);
-  // After a clean stop the epoch file is complete. It may still begin later than the log, because older record formats
-  // have no epochs.
+  // Reads missing epochs from the batches, unless the epoch file is from a clean shutdown. Such a file is complete even
+  // if it starts later than the log, because older record formats have no epochs.
   if (known === null || !opened.intact) yield* completeEpochs(epochs, list, { logStartOffset, logEndOffset });
   const recoveryPoint = opened.isDurable
     ? logEndOffset
@@ -168,7 +171,7 @@ function* assemble(
     epochs.noteSaved();
     yield context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
   }
-  // The recovery point will move past all segments, or all but the last, so their repaired files must be durable.
+  // Syncs the directory, so that the repaired files are durable before the recovery point moves past their segments.
   if (!opened.intact && (opened.isDurable || list.length > 1)) yield context.disk.syncDirectory(directory);
   const suspects = [...opened.suspects];
   const { producers, isSaved } = yield* openProducers(context, directory, {
@@ -213,8 +216,8 @@ interface ProducerSources {
 }
 
 /**
- * Restores the producer state of a log. `isSaved` is true if a snapshot already has all of that state. Also saves the
- * indexes of segments that had lost their aborted-transaction index. Throws DiskError.
+ * Restores the producer state of a log. `isSaved` in the result is true if a snapshot at the log end offset exists.
+ * Also saves the aborted-transaction indexes that had to be rebuilt. Throws DiskError.
  */
 function* openProducers(
   context: LogContext,
@@ -236,17 +239,20 @@ function* openProducers(
   for (const segment of rebuilt) {
     yield segment.replaceAbortedTxns();
     if (context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX))) continue;
-    // Otherwise the next start would read all of this again.
+    // Also rebuilds the missing offset and time indexes. Without them, the next start would replay this segment again.
     yield* rebuildIndexes(segment, indexIntervalBytes, segments[segments.indexOf(segment) + 1]?.baseOffset);
     yield isSaved(segment);
   }
-  // The rebuilt files must be durable, because no later recovery reads these segments. Without the files, consumers
-  // would get aborted records.
+  // Makes the rebuilt aborted-transaction indexes durable, because no later recovery reads these segments. Without the
+  // indexes, consumers would get aborted records.
   if (rebuilt.length > 0) yield context.disk.syncDirectory(directory);
   return { producers, isSaved: begunAt === logEndOffset };
 }
 
-/** Removes the snapshots that no recovery will look for, and returns the others. */
+/**
+ * Removes producer snapshots that recovery cannot use, and returns the offsets of the others. It keeps the newest
+ * snapshot and those at segment boundaries.
+ */
 function keepUsefulSnapshots(
   context: LogContext,
   directory: string,
@@ -296,13 +302,13 @@ export function createLog(
 interface OpenedSegments {
   readonly list: Segment[];
   readonly nextOffset: number;
-  /** True when the index files of the last segment were as they should be. */
+  /** True if the last segment and its indexes were as a clean shutdown leaves them, so that no recovery was needed. */
   readonly intact: boolean;
   /** False when the last segment is written but not synced. */
   readonly isDurable: boolean;
-  /** The segments in which a recovery has found damage and kept it. */
+  /** The segments in which recovery found damage. They were not truncated and need a repair. */
   readonly suspects: readonly SuspectSegment[];
-  /** True if a complete batch with a wrong checksum was cut off the end, and no crash explains the checksum. */
+  /** True if recovery truncated a complete last batch with a wrong checksum, and a crash cannot explain that fault. */
   readonly isEndDamaged: boolean;
 }
 
@@ -316,7 +322,8 @@ function* openSegments(
   if (active !== undefined && cleanShutdown) {
     active.sealed = false;
     const nextOffset = yield* resumeCleanly(active, config);
-    // Only its checksum can show that the header of the last batch is wrong.
+    // Distrusts the end offset if it differs from the saved recovery point. The header of the last batch may be
+    // corrupt, and only a recovery verifies its checksum.
     const isDoubtful = options.isRepairable === true && recoveryPoint > active.baseOffset &&
       nextOffset !== recoveryPoint;
     if (nextOffset !== null && !isDoubtful) {
@@ -326,7 +333,8 @@ function* openSegments(
       "after a clean shutdown";
     context.report({ kind: "rebuilt", log: baseName(directory), message });
   }
-  // After a clean stop, damage is unexpected, so recovery scans the segment that shows the damage.
+  // Chooses where recovery starts. After a clean shutdown, recovery runs only because the active segment is
+  // inconsistent, so it must scan that whole segment.
   const from = cleanShutdown ? Math.min(recoveryPoint, active?.baseOffset ?? 0) : recoveryPoint;
   const isAllWritten = !cleanShutdown && options.isAllWritten === true;
   const damageBelow = options.isRepairable !== true

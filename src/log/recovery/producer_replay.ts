@@ -1,7 +1,7 @@
 /**
- * Rebuilds a log's producer state at an offset, from the newest snapshot before that offset and the batches after the
- * snapshot. It also finds the aborted transactions of segments whose index is lost: a marker says how a transaction
- * ended, but only the state knows where it began.
+ * Rebuilds a log's producer state at an offset, from the newest snapshot before that offset and the batches after it.
+ * Also rebuilds lost aborted-transaction indexes. That needs the producer state, because a marker does not say where
+ * its transaction began.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -15,10 +15,13 @@ import type { Segment } from "../segments/segment.ts";
 import { TxnIndex } from "../segments/txn_index.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
-/** Called for a damaged batch, with the base offset of its segment. The state is wrong until the batch is repaired. */
+/**
+ * Called for a damaged batch, with the base offset of its segment. The producer state is unreliable until the batch is
+ * repaired.
+ */
 export type OnDamage = (reason: string, baseOffset: number) => void;
 
-/** The offsets of the snapshots among the names of a log's files, ascending. */
+/** Returns the offsets of the snapshot files among `names`, in ascending order. */
 export function snapshotOffsets(names: readonly string[]): number[] {
   const offsets: number[] = [];
   for (const name of names) {
@@ -28,7 +31,7 @@ export function snapshotOffsets(names: readonly string[]): number[] {
   return offsets.sort((a, b) => a - b);
 }
 
-/** Like `snapshotOffsets`, for the current files in a log's directory. */
+/** Returns the offsets of the snapshot files in `directory`, in ascending order. */
 export function snapshotsIn(context: LogContext, directory: string): number[] {
   return snapshotOffsets(context.disk.list(directory).map(({ name }) => name));
 }
@@ -38,8 +41,8 @@ export function removeSnapshots(context: LogContext, directory: string, offsets:
 }
 
 /**
- * Loads the newest readable of `snapshots` into `producers`. Returns its offset; 0 when there is none, with an empty
- * state. Snapshots that cannot be read are removed.
+ * Loads the newest readable snapshot into `producers`, and returns its offset. If there is none, clears `producers` and
+ * returns 0. Deletes unreadable snapshots.
  */
 function loadNewestSnapshot(
   context: LogContext,
@@ -63,10 +66,11 @@ function loadNewestSnapshot(
 }
 
 /**
- * Rebuilds `producers` up to the offset `to`. Returns the offset of the snapshot that it started from. Batches below
- * the log start offset are replayed too, if they are still in a segment, because a producer's next batch must follow
- * its last batch even there. A snapshot that is older than the first segment is not used, because the batches in
- * between are gone. Also builds missing aborted-transaction indexes. Throws DiskError.
+ * Rebuilds `producers` up to the offset `to`, and builds missing aborted-transaction indexes. Returns the offset of the
+ * snapshot that it started from. Throws DiskError.
+ *
+ * Batches below the log start offset are replayed too if they still exist, because a producer's next sequence depends
+ * on them. A snapshot older than the first segment is ignored, because the batches in between are gone.
  */
 export function* rebuildProducers(
   context: LogContext,
@@ -111,7 +115,7 @@ function* replayProducers(
         if (batch.baseOffset >= to) return false;
         if (batch.lastOffset >= from && batch.producerId >= 0) {
           // Verifies the checksum of transactional batches. A corrupt producer id would open a transaction that never
-          // ends, and then no consumer would read this batch.
+          // ends, and that blocks read_committed consumers.
           if (batch.isTransactional && wholeBatch && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
             onDamage(`crc mismatch in a transaction at offset ${batch.baseOffset}`, segment.baseOffset);
           }

@@ -31,7 +31,7 @@ import { scanBatches, type ScanFault } from "./segment_scan.ts";
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
 const OFFSET_BYTES = 8;
-/** The size of one rewrite. */
+/** How many bytes are read and written back at a time when recovery rewrites unflushed data. */
 const REWRITE_BYTES = 1024 * 1024;
 /** The limit of unsynced bytes during a rewrite. Syncing a whole segment at once would also delay all other writes. */
 const UNSYNCED_BYTES = 16 * REWRITE_BYTES;
@@ -44,7 +44,10 @@ export interface RecoveryOptions {
   readonly epochs: LeaderEpochCache;
   /** Whether all written data is present, synced or not; only the last write may be incomplete. */
   readonly isAllWritten: boolean;
-  /** No crash explains a fault below this offset. 0 for a log that is never repaired. */
+  /**
+   * A fault below this offset counts as damage to repair, because a crash cannot explain it. 0 for a log that does not
+   * support repair.
+   */
   readonly damageBelow: number;
 }
 
@@ -80,9 +83,9 @@ interface RecoveredSegment {
   readonly end: number;
   /** The end of the last batch below the recovery point. */
   readonly unflushedFrom: number;
-  /** No offset is missing: nothing here was compacted. */
+  /** True if the segment has no offset gaps, which means that it was not compacted. */
   readonly isDense: boolean;
-  /** Why the batch at {@link end} is not sound; null when all are. */
+  /** Why the batch at {@link end} is invalid; null if all batches are valid. */
   readonly fault: ScanFault | null;
   readonly oddity: string | null;
   /** The start of the last correctly placed batch. */
@@ -108,8 +111,8 @@ export function* recoverSegments(
   for (const [index, segment] of segments.entries()) {
     const next = segments[index + 1];
     kept.push(segment);
-    // The recovery point may have reached the end of a segment before that segment was sealed and its index files were
-    // saved.
+    // Skips a segment only if the recovery point is beyond its end. If the recovery point is exactly at the end, the
+    // segment's index files may not be saved yet.
     if (next !== undefined && next.baseOffset < recoveryPoint) {
       nextOffset = next.baseOffset;
       continue;
@@ -164,8 +167,8 @@ export function* recoverSegments(
 }
 
 /**
- * Removes the segments that no longer continue the log. Starts with the last segment, so that a crash leaves no gap.
- * Returns their total size in bytes.
+ * Removes the segments after the truncation point, and returns their total size in bytes. Starts with the last segment,
+ * so that a crash leaves no gap.
  */
 function* removeFollowing(
   segments: readonly Segment[],
@@ -184,10 +187,11 @@ function* removeFollowing(
 }
 
 /**
- * Finds the offsets that a power cut lost between a segment and the next. If the next segment had already started, a
- * segment can lose its end without a trace. Compaction also leaves gaps, but never after a segment that has no internal
- * gaps. An index file after the gap shows that the gap has another cause, because an index file is written only when
- * everything before it is durable.
+ * Detects whether a power cut lost the end of a segment, which leaves only an offset gap before the next segment.
+ * Returns a description of the missing offsets, or null.
+ *
+ * Two kinds of gap are not a loss. One follows a segment with internal gaps, which was compacted. The other is followed
+ * by an index file, which is written only when everything before it is durable.
  */
 function lostBetween(
   found: RecoveredSegment,
@@ -203,7 +207,10 @@ function lostBetween(
 
 type SegmentRecovery = RecoveryOptions & { readonly endOffset: number };
 
-/** If no written data was lost, only the headers are read, unless a header looks wrong. */
+/**
+ * Scans one segment and rebuilds its indexes. If no written data can be lost, reads only the batch headers, unless one
+ * of them looks wrong.
+ */
 function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
   if (options.isAllWritten) {
     const { epochs } = options;
@@ -220,8 +227,8 @@ function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<Reco
 }
 
 /**
- * Verifies the batches of one segment, which ends before `endOffset`, and builds its indexes and the epochs from them.
- * The checksum does not cover offsets and epochs. A batch with a valid checksum is kept even if these are wrong.
+ * Verifies the batches of a segment that ends before `endOffset`, and rebuilds its indexes and leader epochs. A batch
+ * with a valid checksum is kept even if its offset or epoch is wrong; the checksum does not cover those fields.
  */
 function* scanAndIndex(
   segment: Segment,
@@ -264,8 +271,8 @@ function* scanAndIndex(
         epochs.add(epoch, baseOffset);
       }
       if (batch.isControl && batch.producerId >= 0) hasMarkers = true;
-      // Open and aborted transactions are derived from these batches. A wrong producer id would open a transaction that
-      // never ends.
+      // Verifies the checksums of transactional and control batches even in a header-only scan. A corrupt producer id
+      // in them would open a transaction that never ends.
       const isOfTransaction = batch.isControl || batch.isTransactional && wholeBatch;
       if (isOfTransaction && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
         const kind = batch.isControl ? "control" : "transactional";
@@ -294,9 +301,10 @@ function* scanAndIndex(
 }
 
 /**
- * Whether a power cut lost the first bytes of a batch because they were in an earlier sector than the rest. These bytes
- * are the offset and, at most, leading zero bytes of the length. No checksum covers them, and lost bytes read as 0
- * where the file was extended. `expected` is the batch's original offset.
+ * Returns true if a power cut explains the batch's wrong base offset. `expected` is the correct offset.
+ *
+ * If a batch starts at the very end of a disk sector, that sector can be lost while the rest survives. The lost bytes
+ * read as 0. They hold only the offset and leading zeros of the length, so the checksum is still valid.
  */
 function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
   const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
@@ -352,8 +360,8 @@ function* rewrite(
 }
 
 /**
- * Rewrites the size of the last segment for the same reason as `rewrite`: otherwise the truncated bytes could come
- * back.
+ * Changes the file size and sets it back, so that the next sync writes the size again. If a sync failed in an earlier
+ * process, truncated bytes could otherwise come back after a power cut.
  */
 function renewSize(file: DiskFile, size: number): void {
   file.truncate(size + 1);

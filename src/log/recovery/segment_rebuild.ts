@@ -1,12 +1,12 @@
-/** Brings the indexes of a segment in line with its batches. */
+/** Rebuilds or trims the indexes of a segment so that they match its batches. */
 
 import type { Steps } from "../../core/work/steps.ts";
 import type { Segment } from "../segments/segment.ts";
 import { scanBatches, type ScanResult, skipDamage } from "./segment_scan.ts";
 
 /**
- * Reads all batches of a segment without checking their checksums, and builds its indexes. Throws DiskError. The
- * result has the end of the valid batches. The next segment begins at `endOffset`.
+ * Builds the indexes of a segment from its batches, without verifying checksums. `endOffset` is the base offset of the
+ * next segment. Returns where the valid batches end. Throws DiskError.
  */
 export function* rebuildIndexes(
   segment: Segment,
@@ -30,8 +30,8 @@ export interface ResumedSegment extends ScanResult {
 }
 
 /**
- * Prepares a segment for further appends. Its indexes are loaded and may reach too far, so this truncates them to the
- * segment's size and reads the batches after the last entry. Throws DiskError.
+ * Prepares a segment with loaded indexes for further appends. Drops index entries beyond the segment's size, and scans
+ * the batches after the last entry. Throws DiskError.
  */
 export function* resumeSegment(segment: Segment): Steps<ResumedSegment> {
   const from = segment.cutIndexesToSize();

@@ -22,12 +22,12 @@ import type { Segment } from "../segments/segment.ts";
 
 /** How much of a file is held at a time. A batch that is larger is checked piece by piece. */
 const WINDOW_BYTES = 1024 * 1024;
-/** When headers are enough, at most this many bytes of a larger batch are read. */
+/** In a header-only scan, the records of batches above this size are not read. */
 const LARGE_BATCH_BYTES = 64 * 1024;
 const HEADER_READ_BYTES = 4096;
 
 export interface ScanOptions {
-  /** Where a batch begins. */
+  /** The file position where the scan starts. It must be the start of a batch. */
   readonly from: number;
   /** The end of the bytes that may be read. */
   readonly to: number;
@@ -40,24 +40,33 @@ export interface ScanOptions {
    * during the call. For a batch larger than 1 MiB, the view holds only the header (`wholeBatch` is false).
    */
   readonly onBatch: (batch: BatchView, position: number, wholeBatch: boolean) => boolean | void;
-  /** The expected offsets. Batches that are misplaced among them are skipped; by default none is skipped. */
+  /**
+   * The expected offset range. The scan skips batches whose offsets are out of order or outside this range. By default
+   * it skips none.
+   */
   readonly order?: ScanOrder;
-  /** Called for damaged bytes; true continues with the next sound batch, if there is one. By default the scan ends. */
+  /**
+   * Called for damaged bytes. If it returns true, the scan continues at the next valid batch. By default the scan ends
+   * at the damage.
+   */
   readonly onFault?: ((fault: ScanFault) => boolean) | undefined;
   /** The file may end with a write that a crash has interrupted. False by default. */
   readonly mayBeTorn?: boolean;
-  /** Called for every batch that is stepped over; false ends the scan before it. The view holds its header. */
+  /**
+   * Called for every batch that is skipped because of wrong offsets. If it returns false, the scan ends before that
+   * batch. Only the batch's header may be read.
+   */
   readonly onMisplaced?: ((batch: BatchView, position: number) => boolean | void) | undefined;
 }
 
 export interface ScanOrder {
-  /** No batch begins before this offset; null when the first batch is known to be correctly placed. */
+  /** The lowest allowed base offset of the first batch; null if that batch is known to be correct. */
   readonly nextOffset: number | null;
-  /** No batch reaches it. */
+  /** The exclusive upper limit for the offsets of all batches. */
   readonly endOffset: number;
 }
 
-/** The fault of a batch in a file; `onMisplaced` reports "torn offset". */
+/** Why a scan stopped at a batch. "torn offset" means that the `onMisplaced` callback rejected the batch. */
 export type ScanFault = BatchFault | "torn offset";
 
 export interface ScanResult {
@@ -80,7 +89,10 @@ class Scan {
   #isShort = false;
   /** The end offset of the last correctly placed batch. */
   #nextOffset: number | null;
-  /** The start of the last batch whose length no checksum has confirmed; null for none. */
+  /**
+   * The position of the last batch that was accepted without a checksum check, so that its length may be wrong. Null if
+   * there is none.
+   */
   #unverifiedAt: number | null = null;
 
   constructor(file: Pick<DiskFile, "read">, options: ScanOptions) {
@@ -148,7 +160,7 @@ class Scan {
         : inWindow
         ? this.#checkHere(at, size)
         : yield* this.#checkLarge(position, size);
-      // The next batch is probably just as large.
+      // After a skipped large batch, reads only the next header, because the next batch is probably large too.
       this.#isShort = isSkipped;
       if (fault !== null) return { end: position, fault };
       this.#view.at = position - this.#windowAt;
@@ -172,7 +184,10 @@ class Scan {
     return this.#nextOffset !== null && firstOffsetOf(this.#view, this.#nextOffset) > this.#nextOffset;
   }
 
-  /** Whether the current batch is misplaced. `followingOffset` is the base offset of the next batch. */
+  /**
+   * Returns true if the current batch has wrong offsets and must be skipped. Otherwise advances the expected offset.
+   * `followingOffset` is the base offset of the next batch.
+   */
   #stepsOver(followingOffset: number | null): boolean {
     const { order } = this.#options;
     if (order === undefined) return false;
@@ -249,7 +264,7 @@ export function scanSegment(file: Pick<DiskFile, "read">, options: ScanOptions):
 }
 
 export interface SegmentScanOptions extends Omit<ScanOptions, "from" | "to" | "order"> {
-  /** The start of a batch from an index entry; the start of the segment by default. */
+  /** The file position where the scan starts, taken from an index entry. By default, the start of the segment. */
   readonly from?: number;
   /** The base offset of the next segment, or the log end offset. All batches end below it. */
   readonly endOffset?: number | undefined;

@@ -4,8 +4,8 @@
  */
 
 /**
- * The largest cap on each of `sizes` that keeps their total within `budget` (max-min fairness); Infinity when the total
- * already fits.
+ * Returns the largest per-log size limit that keeps the sum of `sizes` within `budget` (max-min fairness). Returns
+ * Infinity if the sum already fits.
  */
 export function fairCap(sizes: readonly number[], budget: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);

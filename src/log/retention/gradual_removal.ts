@@ -1,8 +1,9 @@
 /**
- * Removes large files piece by piece, in other threads. The operating system frees a file's memory and blocks when its
- * last piece is removed, and all other users of the disk wait meanwhile. Measured: 72 ms for 128 MiB and 114 ms for 512
- * MiB, compared with 1 to 4 ms for 4 MiB; up to 25 ms even for small sizes when the file system reports freed blocks to
- * its device.
+ * Deletes large files piece by piece, in other threads. While the operating system frees a file's cached pages and
+ * blocks, all other users of the disk wait.
+ *
+ * Measured: 72 ms for 128 MiB and 114 ms for 512 MiB, but only 1 to 4 ms for 4 MiB. Even small pieces take up to 25 ms
+ * if the file system reports freed blocks to its device.
  */
 
 import type { LogContext } from "../log_context.ts";
@@ -14,7 +15,7 @@ import { join } from "../files/paths.ts";
  * the zeros.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
-/** The pause after each piece, in which other work has the disk and the event loop. */
+/** The pause after each piece, so that other work can use the disk and the event loop. */
 const PAUSE_MS = 16;
 
 /** Shrinks a file piece by piece while `isWanted` allows it. Throws DiskError. */

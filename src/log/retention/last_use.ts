@@ -1,4 +1,4 @@
-/** Saves facts about a node's clock for its next process. */
+/** Reads when the node last ran, and which wall-clock jumps its previous process saved. */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { isFields } from "../../core/text/exact_json.ts";
@@ -31,14 +31,14 @@ function isDoubtful(value: unknown): value is DoubtfulTime {
   return isFields(value) && ["fromMs", "byMs", "leftMs"].every((name) => Number.isFinite(value[name]));
 }
 
-/** The interval for saving the remaining time again. */
+/** How often the remaining waiting time of a clock jump is saved, in milliseconds. */
 const WRITE_MS = 3_600_000;
 
-/** Saves in each data directory the jumps of the clock that do not count yet. */
+/** Saves the wall-clock jumps that retention still ignores, in a file in each data directory. */
 export class DoubtfulTimeFiles {
   readonly #disk: Disk;
   readonly #directories: readonly LogDirectory[];
-  /** The last written value, apart from the time that has passed since. */
+  /** The clock jumps as they were last written to the files. */
   #written: readonly DoubtfulTime[];
 
   constructor(disk: Disk, directories: readonly LogDirectory[], { doubtful }: LastUse) {
@@ -47,7 +47,10 @@ export class DoubtfulTimeFiles {
     this.#written = doubtful;
   }
 
-  /** Writes the files when something has changed. Disk failures are left for the logs on that disk to detect. */
+  /**
+   * Writes the files if the clock jumps have changed. Ignores disk errors, because the logs on that disk will detect
+   * them.
+   */
   async update({ doubtful }: RetentionClock): Promise<void> {
     const isKnown = doubtful.length === this.#written.length &&
       doubtful.every(({ byMs, leftMs }, index) => {

@@ -23,7 +23,10 @@ export interface RetentionOptions {
   readonly maxBytes?: number;
 }
 
-/** How long removed segments stay when the disk needs their space, regardless of `file.delete.delay.ms`. */
+/**
+ * The delay before a removed segment's files are deleted when a disk limit is exceeded. It overrides a longer
+ * `file.delete.delay.ms`.
+ */
 const URGENT_DELETE_DELAY_MS = 1000;
 
 /** Removes the segments that exceed the limits of the log's configuration. Returns the bytes removed. */
@@ -39,7 +42,8 @@ export async function enforceRetention(
     if (log.config.cleanupDelete || isTiered(log)) await removeOld(log, clock, options);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // A checked segment was removed meanwhile, or no file can be made now: the next run will do the rest.
+    // Ignores the error if a segment was removed meanwhile or the error is temporary. The next retention run finishes
+    // the work.
     if (!log.closed && !isAboutRemoved(error) && !error.isPassing) log.fail(error);
   }
   return before - log.sizeBytes;
@@ -56,7 +60,7 @@ async function removeOld(
     loop: log.context,
     what: "log: retention",
   });
-  // Meanwhile the log may have been truncated, or a truncation may be starting.
+  // Stops if the log was or is being truncated, because the offset computed above may be out of date.
   if (log.isBusy || log.truncations !== truncations) return;
   const tooMuch = retentionBytes < 0 ? 0 : endOfSurplus(log, log.sizeBytes - retentionBytes);
   const end = Math.max(tooOld, tooMuch);
@@ -72,8 +76,8 @@ async function removeOld(
 }
 
 /**
- * Rolls the active segment when its records need not stay on the local disk any more. A segment may be removed only
- * after it is copied to the store, and only closed segments are copied.
+ * Rolls the active segment of a tiered log when its records exceed the local retention. Only closed segments are copied
+ * to remote storage, and only copied segments can be deleted locally.
  */
 async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
   const { active, config: { retentionMs, retentionBytes } } = log;
@@ -87,13 +91,16 @@ async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs"
   }
 }
 
-/** The offset after the last of the oldest segments whose records are all older than `limitMs`. */
+/**
+ * Returns the offset up to which the log has expired by time: the end of the leading segments whose records are all
+ * older than `limitMs`.
+ */
 function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // Missing records are removed only together with later records that have expired. Their own age is unknown, and a
-    // backup may restore them.
+    // A damaged segment expires only when a later segment has expired too. The age of its missing records is unknown,
+    // and a backup may still restore them.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
@@ -104,8 +111,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
 }
 
 /**
- * Finds the oldest segments whose total size is at most `surplusBytes`, and returns the offset after them. As in Kafka,
- * this keeps at least `retention.bytes`.
+ * Returns the offset up to which the oldest segments can be removed without freeing more than `surplusBytes`. As in
+ * Kafka, at least `retention.bytes` remain.
  */
 function endOfSurplus(log: PartitionLog, surplusBytes: number): number {
   let end = 0;
@@ -118,7 +125,7 @@ function endOfSurplus(log: PartitionLog, surplusBytes: number): number {
   return end;
 }
 
-/** The offset after the fewest oldest segments that together take at least `excessBytes`. */
+/** Returns the offset up to which the oldest segments must be removed to free at least `excessBytes`. */
 function endOfExcess(log: PartitionLog, excessBytes: number): number {
   let end = 0;
   let left = excessBytes;
@@ -131,8 +138,8 @@ function endOfExcess(log: PartitionLog, excessBytes: number): number {
 }
 
 /**
- * The time of a segment's newest record. If compaction has left no record, the time of a removed record; if records
- * have no timestamps, the time of the last write.
+ * Returns the timestamp of a segment's newest record. If compaction has removed all records, uses the timestamp in the
+ * first batch header. If there are no timestamps, uses the file's modification time.
  */
 export async function newestMs(log: PartitionLog, segment: Segment): Promise<number> {
   let largestMs = await largestTimestamp(log, segment);
@@ -142,8 +149,8 @@ export async function newestMs(log: PartitionLog, segment: Segment): Promise<num
 }
 
 /**
- * Checks a time index against the last batches of its segment, because a corrupt index could make them expire too
- * early.
+ * Returns a segment's largest timestamp, after checking the time index against the last batches. A corrupt index could
+ * make the segment expire too early.
  */
 async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Long> {
   const { segments, config, context } = log;
@@ -161,8 +168,8 @@ async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Lo
 }
 
 /**
- * Like {@link newestMs}, but no later than the segment's last write. Local retention of a tiered log uses it: otherwise
- * records with future timestamps would stay on the disk although the store has them.
+ * Returns {@link newestMs}, capped at the segment's modification time. Local retention of a tiered log uses this.
+ * Otherwise records with future timestamps would stay on the local disk although remote storage has them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);
@@ -170,8 +177,8 @@ export async function writtenMs(log: PartitionLog, segment: Segment): Promise<nu
 }
 
 /**
- * A segment may be removed when all of it is replicated and, with remote storage, copied. The empty active segment
- * always stays.
+ * Returns true if retention may remove `segment`: it is fully replicated and, in a tiered log, copied to remote
+ * storage. An empty active segment is never removed.
  */
 function mayGo(log: PartitionLog, segment: Segment): boolean {
   if (segment === log.active && segment.sizeBytes === 0) return false;

@@ -1,22 +1,22 @@
 /**
  * The clock that retention uses. If the wall clock is set ahead by mistake, as on a machine without a battery, all
- * records would look old. So a forward jump applies to records from before the jump only after a day, which leaves time
- * to correct the clock. A backward jump applies at once, because it only keeps records longer.
+ * records would look old. So retention ignores a forward jump for one day, which leaves time to correct the clock. A
+ * backward jump applies at once, because it only keeps records longer.
  */
 
 import type { Clock } from "../../platform/platform.ts";
 
-/** Smaller corrections of the clock are normal. */
+/** The smallest forward change of the wall clock that counts as a jump. Smaller corrections are normal. */
 const JUMP_MS = 15 * 60_000;
-/** How long a jump does not count, by the monotonic clock. */
+/** How long retention ignores a clock jump, measured on the monotonic clock. */
 const DOUBT_MS = 24 * 3_600_000;
 
-/** Time that does not count yet. */
+/** A forward jump of the wall clock that retention still ignores. */
 export interface DoubtfulTime {
-  /** The time at which the clock has jumped. */
+  /** The wall-clock time just before the jump. */
   readonly fromMs: number;
   readonly byMs: number;
-  /** The remaining time until the jump counts. */
+  /** How much longer retention ignores the jump. */
   readonly leftMs: number;
 }
 
@@ -29,7 +29,7 @@ export interface LastUse {
 interface Jump {
   readonly fromMs: number;
   byMs: number;
-  /** By the monotonic clock. */
+  /** The time until which retention ignores the jump, on the monotonic clock. */
   readonly untilMs: number;
 }
 
@@ -38,7 +38,7 @@ export class RetentionClock {
   readonly #onJump: (byMs: number) => void;
   /** How far the wall clock was ahead of the monotonic clock at the last check. */
   #aheadMs: number;
-  /** The jumps ahead that do not count yet, the oldest first. */
+  /** The forward clock jumps that retention still ignores, oldest first. */
   #jumps: Jump[];
 
   constructor(
@@ -60,7 +60,10 @@ export class RetentionClock {
     return limitMs;
   }
 
-  /** Records jumps of the clock. Returns the time in Unix milliseconds, without the jumps that do not count yet. */
+  /**
+   * Detects jumps of the wall clock. Returns the current time in Unix milliseconds, minus the jumps that are still
+   * ignored.
+   */
   look(): number {
     const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()];
     const byMs = wallMs - monotonicMs - this.#aheadMs;
@@ -74,13 +77,13 @@ export class RetentionClock {
     return wallMs - this.#jumps.reduce((sum, jump) => sum + jump.byMs, 0);
   }
 
-  /** The jumps that the next process must know. */
+  /** The clock jumps that are still ignored, in the form that is saved for the next process. */
   get doubtful(): readonly DoubtfulTime[] {
     const monotonicMs = this.#clock.monotonicMs();
     return this.#jumps.map(({ untilMs, ...jump }) => ({ ...jump, leftMs: untilMs - monotonicMs }));
   }
 
-  /** Setting the clock back cancels the most recent jumps. */
+  /** Handles a backward jump of `byMs` by cancelling that much of the most recent forward jumps. */
   #takeBack(byMs: number): void {
     let leftMs = byMs;
     for (const jump of this.#jumps.toReversed()) {

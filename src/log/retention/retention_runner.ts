@@ -10,12 +10,15 @@ import { DoubtfulTimeFiles, readLastUse } from "./last_use.ts";
 import { enforceRetention } from "./retention.ts";
 import { RetentionClock } from "./retention_clock.ts";
 
-/** Retention removes whole segments, so a log should have several within its share. */
+/**
+ * The segment size is limited so that this many segments fit into a log's disk share, because retention removes only
+ * whole segments.
+ */
 const SEGMENTS_PER_SHARE = 8;
 const MIN_SEGMENT_BYTES = 64 * 1024;
 
 export class RetentionRunner {
-  /** `log.retention.disk.percent` now; null when it sets no limit. */
+  /** Returns the current `log.retention.disk.percent`, or null if there is no limit. */
   diskPercent: () => number | null = () => null;
   /** The clock that decides when records expire, locally and in remote storage. */
   readonly clock: RetentionClock;

@@ -1,14 +1,15 @@
 /**
- * Detects batches with wrong offsets. No checksum covers a batch's first offset, so a disk may change it unnoticed,
- * and there are logs in which offsets go back (KAFKA-3919). Such a batch stays on the disk, and all readers skip it.
+ * Detects batches with wrong offsets. No checksum covers a batch's base offset, so disk corruption there goes
+ * unnoticed. Some logs also have decreasing offsets because of KAFKA-3919. Such a batch stays on the disk, and all
+ * readers skip it.
  */
 
 import type { BatchView } from "../../records/batch.ts";
 
-/** The offsets of a batch. The checksum covers the number of offsets. */
+/** The offset fields of a batch. The checksum covers `lastOffsetDelta`, but not `baseOffset`. */
 export type BatchOffsets = Pick<BatchView, "baseOffset" | "lastOffset" | "lastOffsetDelta" | "isWrapper">;
 
-/** Offsets that no batch has so far. */
+/** A range of offsets that no batch has taken so far. */
 export interface OffsetGap {
   /** The end offset of the preceding batches. */
   readonly from: number;
@@ -17,8 +18,8 @@ export interface OffsetGap {
 }
 
 /**
- * The first offset of a batch that follows the offset `from`. A compressed message of magic 0 or 1 stores only the last
- * offset of its inner messages, so it is assumed to start without a gap.
+ * Returns the first offset of a batch, given that the previous batch ends at `from`. A compressed message of magic 0 or
+ * 1 stores only its last offset, so it is assumed to start at `from`.
  */
 export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: number): number {
   return isWrapper ? Math.min(baseOffset, from) : baseOffset;
@@ -36,19 +37,19 @@ export function isMisplaced(
   const { baseOffset, lastOffset, lastOffsetDelta } = batch;
   if (baseOffset < from || lastOffsetDelta < 0 || lastOffset >= to) return true;
   if (firstOffsetOf(batch, from) === from) return false;
-  // The next batch begins inside the gap and leaves room for the current batch. So it is the current batch that has the
+  // If the next batch begins inside the gap and the current batch would fit before it, then the current batch has the
   // wrong offset.
   return followingOffset !== null && followingOffset <= lastOffset &&
     lastOffsetDelta < followingOffset - from;
 }
 
 /**
- * The misplaced batches since the last correctly placed batch, kept until it is clear whether offsets are missing at
- * their position.
+ * Collects the batches with wrong offsets since the last correct batch. The next correct batch then shows whether any
+ * offsets are missing.
  */
 export class MisplacedBatches {
   #smallestDelta = Infinity;
-  /** The offsets in their headers. */
+  /** The lowest and highest offsets in the headers of the collected batches. */
   #baseOffset = Infinity;
   #lastOffset = -Infinity;
 
@@ -58,13 +59,14 @@ export class MisplacedBatches {
     this.#lastOffset = Math.max(this.#lastOffset, lastOffset);
   }
 
-  /** The offset after all offsets in their headers. */
+  /** The offset after the highest offset of the collected batches. */
   get endOffset(): number {
     return this.#lastOffset + 1;
   }
 
   /**
-   * Whether one of these batches holds, or should hold, offsets that are missing in `gap`. Also forgets the batches.
+   * Returns true if a collected batch overlaps `gap` or would fit into it, so that records may be missing there. Also
+   * resets the collection.
    */
   mayFill({ from, to }: OffsetGap): boolean {
     const hasRoom = this.#smallestDelta < to - from;

@@ -15,10 +15,7 @@ import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
 /** How many segments are removed before other work runs. */
 export const REMOVED_AT_ONCE = 32;
 
-/**
- * The interface of the segments for all code except the log itself. It allows reading segments and loading their
- * indexes.
- */
+/** The view of a log's segments for code outside the log. It allows only reading segments and loading their indexes. */
 export type SegmentList = Omit<
   LogSegments,
   "onWritten" | "begin" | "cutActive" | "remove" | "replace" | "removeBefore" | "close" | "beforeRemoval"
@@ -26,7 +23,7 @@ export type SegmentList = Omit<
 
 export class LogSegments {
   readonly directory: string;
-  /** Records that segments were removed, before their files go. Throws DiskError. */
+  /** Called before the files of removed segments are deleted, to record the removal durably. Throws DiskError. */
   beforeRemoval: () => Promise<void> = () => Promise.resolve();
   readonly #context: LogContext;
   #list: Segment[];
@@ -41,11 +38,11 @@ export class LogSegments {
    */
   readonly #lastRemoved = new Map<number, Segment>();
   /**
-   * The last snapshot of the removed segments is kept until the next removal, because newer snapshots may not be
-   * written yet.
+   * The offset of the newest producer snapshot among the removed segments. Its file is kept until the next removal,
+   * because newer snapshots may not be written yet.
    */
   #lastSnapshot: number[] = [];
-  /** Serializes the removal of files, no matter how many are due at once. */
+  /** A promise chain that runs file deletions one after the other. */
   #removal: Promise<void> = Promise.resolve();
 
   constructor(context: LogContext, directory: string, segments: readonly Segment[]) {
@@ -55,7 +52,7 @@ export class LogSegments {
     for (const segment of segments) this.#sizeBytes += segment.sizeBytes;
   }
 
-  /** Oldest first. */
+  /** The segments, oldest first. */
   get list(): readonly Segment[] {
     return this.#list;
   }
@@ -66,7 +63,7 @@ export class LogSegments {
   get removedCount(): number {
     return this.#removed.size;
   }
-  /** The segment that is written. */
+  /** The active segment, which receives the appends. */
   get active(): Segment {
     return this.#list[this.#list.length - 1]!;
   }
@@ -83,15 +80,13 @@ export class LogSegments {
     this.#sizeBytes += bytes;
   }
 
-  /** The index of the segment that begins at or before `offset`; 0 when none does. */
+  /** Returns the list index of the last segment that begins at or before `offset`, or 0 if there is none. */
   indexOf(offset: number): number {
     const begun = partitionPoint(this.#list.length, (index) => this.#list[index]!.baseOffset <= offset);
     return Math.max(0, begun - 1);
   }
 
-  /**
-   * The next segment that begins after the start of `segment`, or undefined. `segment` may have left the log by now.
-   */
+  /** Returns the segment that follows `segment`, or undefined. It also works if `segment` was removed from the log. */
   after(segment: Segment): Segment | undefined {
     const at = this.indexOf(segment.baseOffset);
     const found = this.#list[at];
@@ -107,8 +102,8 @@ export class LogSegments {
   }
 
   /**
-   * The indexes of `segment`, loaded or built if necessary. They may be evicted from memory before the caller
-   * continues. Throws DiskError.
+   * Returns the indexes of `segment`, and loads or builds them if necessary. Use the returned object, because the
+   * segment's own reference may be evicted at any time. Throws DiskError.
    */
   async ensureIndexes(segment: Segment, indexIntervalBytes: number): Promise<SegmentIndexes> {
     const building = this.#building.get(segment);
@@ -142,7 +137,7 @@ export class LogSegments {
       segment.indexesBuilt = !segment.sealed || segment.deleted || await isSaved(segment);
       return indexes;
     } catch (error) {
-      // Drops the indexes, because they may lack the newest records.
+      // Drops the partly built indexes, because they may lack the newest records.
       segment.indexes = null;
       segment.maxTimestamp = NaN;
       throw error;
@@ -190,7 +185,8 @@ export class LogSegments {
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
     if (!await this.#isRemovalDurable(segments)) return;
     for (const segment of segments) {
-      // The files may belong to a later segment with the same base offset, which readers may still use.
+      // Checks that the `.deleted` files still belong to this segment. A later removed segment with the same base
+      // offset reuses the names, and may still have readers.
       const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
       try {
         if (segment.sizeBytes > PIECE_BYTES && hasNames()) {
@@ -247,8 +243,8 @@ export class LogSegments {
   }
 
   /**
-   * Removes the segments that end at or before `offset()`, and the producer snapshots at their base offsets. Removes a
-   * few per step, because there may be thousands and each costs several disk calls. Throws DiskError.
+   * Removes the segments that end at or before `offset()`, and their producer snapshots. Yields after every few
+   * segments, because there may be thousands and each costs several disk calls. Throws DiskError.
    */
   *removeBefore(offset: () => number, delayMs: number): Generator<void> {
     for (let gone = this.#firstBefore(offset()); gone.length > 0; gone = this.#firstBefore(offset())) {
@@ -260,7 +256,7 @@ export class LogSegments {
     }
   }
 
-  /** The oldest few of the segments that end at or before `offset`. */
+  /** Returns the oldest segments that end at or before `offset`, at most `REMOVED_AT_ONCE` of them. */
   #firstBefore(offset: number): Segment[] {
     let count = 0;
     while (
@@ -271,7 +267,7 @@ export class LogSegments {
     return this.#list.slice(0, count);
   }
 
-  /** Closes all files. The next opening removes the files of removed segments. */
+  /** Closes all files. The files of removed segments are deleted when the log is next opened. */
   close(): void {
     for (const segment of this.#list) segment.close();
     for (const segment of this.#removed) segment.close();
@@ -302,7 +298,7 @@ export function createSegment(context: LogContext, directory: string, baseOffset
     createdMs: context.clock.monotonicMs(),
   });
   segment.resetIndexes();
-  // A file may be left over from a truncation of the log.
+  // Empties the file, because it may be left over from a truncation of the log.
   if (segment.file().size > 0) segment.file().truncate(0);
   return segment;
 }

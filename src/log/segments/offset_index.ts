@@ -59,13 +59,13 @@ export class OffsetIndex {
     this.#entries = grown;
   }
 
-  /** The number of the last entry whose offset is at or below `offset`; -1 when there is none. */
+  /** Returns the index of the last entry whose offset is at or below `offset`, or -1 if there is none. */
   floor(offset: number): number {
     const wanted = offset - this.baseOffset;
     return partitionPoint(this.#count, (entry) => this.#entries[entry * 2]! <= wanted) - 1;
   }
 
-  /** The number of the last entry whose position is at or below `position`; -1 when there is none. */
+  /** Returns the index of the last entry whose position is at or below `position`, or -1 if there is none. */
   floorPosition(position: number): number {
     return partitionPoint(this.#count, (entry) => this.#entries[entry * 2 + 1]! <= position) - 1;
   }
@@ -78,7 +78,10 @@ export class OffsetIndex {
     return this.#entries[entry * 2 + 1]!;
   }
 
-  /** Where to begin scanning for `offset`: the start of a batch at or before the one that holds it. */
+  /**
+   * Returns the file position from which to scan for `offset`. It is the start of the batch that holds `offset`, or of
+   * an earlier batch.
+   */
   positionFor(offset: number): number {
     const entry = this.floor(offset);
     return entry < 0 ? 0 : this.positionAt(entry);
@@ -89,7 +92,7 @@ export class OffsetIndex {
     while (this.#count > 0 && this.positionAt(this.#count - 1) >= position) this.#count--;
   }
 
-  /** The content of the file. */
+  /** Encodes the entries as the content of the `.index` file. */
   encode(): Uint8Array {
     const bytes = new Uint8Array(this.sizeBytes);
     const view = new DataView(bytes.buffer);

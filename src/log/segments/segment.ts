@@ -25,8 +25,8 @@ import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from "./time_index.ts";
 import { TxnIndex } from "./txn_index.ts";
 
 /**
- * The order in which the files are renamed. The `.log` file is last, so that it keeps its old name if a crash
- * interrupts the renames. The indexes can be rebuilt.
+ * The order in which a segment's files are renamed. The `.log` file is last, so that a crash between the renames leaves
+ * it with its old name. Missing indexes can be rebuilt.
  */
 const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
 /**
@@ -35,11 +35,17 @@ const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
  */
 export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX, TXN_INDEX_SUFFIX];
 
-/** Bytes are verified again after this time, because the system may have read them from the disk anew. */
+/**
+ * How long verified bytes of a segment are trusted. After that they are verified again, because the operating system
+ * may have re-read them from the disk.
+ */
 const TRUST_MS = 10 * 60_000;
-/** How often a file that is being read is checked for changes by others. */
+/** How often a segment that is being read checks whether another process has modified its file. */
 const REVIEW_INTERVAL_MS = 1000;
-/** File times and this process's clock differ in precision. */
+/**
+ * The tolerance when a file's modification time is compared with this process's clock, because the two differ in
+ * precision.
+ */
 const CLOCK_SLACK_MS = 10;
 
 /** Both indexes of a segment, which are built and dropped together. */
@@ -48,7 +54,7 @@ export interface SegmentIndexes {
   readonly times: TimeIndex;
 }
 
-/** The index entries of a batch. */
+/** The fields of a batch that are needed to index it. */
 export interface IndexedBatch {
   readonly lastOffset: number;
   readonly maxTimestamp: Long;
@@ -89,13 +95,16 @@ export class Segment implements Poolable {
   abortedTxns: TxnIndex | null = new TxnIndex();
   /** True once nothing is appended any more. */
   sealed = false;
-  /** True once the indexes were built from the batches because those in the files were wrong. */
+  /** True if the indexes were rebuilt from the batches, because the index files were missing or invalid. */
   indexesBuilt = false;
   used = false;
   pins = 0;
   /** While this count is positive, the indexes are unsaved and must stay in memory. The file may still be closed. */
   indexPins = 0;
-  /** The start of the bytes that this process has written. Earlier bytes may have changed on the disk. */
+  /**
+   * The file position from which the bytes were written by this process and need no verification. Earlier bytes may
+   * have been corrupted on the disk.
+   */
   writtenFrom: number;
 
   readonly #disk: Disk;
@@ -106,12 +115,12 @@ export class Segment implements Poolable {
   #file: DiskFile | null = null;
   #closed = false;
   #bytesSinceIndexEntry = 0;
-  /** A range that was read and verified. */
+  /** The byte range of the file whose batches were read and verified. */
   #checkedFrom = 0;
   #checkedTo = 0;
   /**
-   * Two times in Unix milliseconds: when this process last wrote the file or began to verify it, and when it last
-   * checked the file's modification time.
+   * Two times in Unix milliseconds. `#trustedSinceMs`: when this process last wrote the file or began to verify it.
+   * `#reviewedMs`: when it last checked the file's modification time.
    */
   #trustedSinceMs = 0;
   #reviewedMs = 0;
@@ -127,7 +136,7 @@ export class Segment implements Poolable {
       readonly baseOffset: number;
       readonly sizeBytes: number;
       readonly createdMs: number;
-      /** The suffix of the segment's files; none if the segment is part of the log. */
+      /** An extra suffix of the file names, such as `.cleaned`. It is omitted for a segment that is part of the log. */
       readonly suffix?: string;
     },
   ) {
@@ -142,7 +151,7 @@ export class Segment implements Poolable {
     this.#suffix = state.suffix ?? "";
   }
 
-  /** Where reads of the file get their buffers from. */
+  /** The buffer pool for reads of the segment's file. */
   get readBuffers(): ReadBuffers {
     return this.#pool.readBuffers;
   }
@@ -159,7 +168,10 @@ export class Segment implements Poolable {
     }
   }
 
-  /** Whether a range can skip verification, because this process has recently written it or read all of it. */
+  /**
+   * Returns true if the byte range needs no checksum verification, because this process has recently written or
+   * verified it.
+   */
   isSound(from: number, to: number): boolean {
     this.#reviewTrust();
     if (from >= this.writtenFrom) return true;
@@ -175,14 +187,14 @@ export class Segment implements Poolable {
     this.writtenFrom = this.sizeBytes;
   }
 
-  /** Whether somebody else has changed or removed the file. */
+  /** Returns true if another process has modified or removed the file. */
   #isModified(nowMs: number): boolean {
     try {
       const modifiedMs = this.#disk.modifiedMs(this.path(LOG_SUFFIX)) - CLOCK_SLACK_MS;
-      // Ignores a modification time in the future. Such a time comes from a file server's clock.
+      // Ignores a modification time in the future, because it is caused by a file server whose clock is ahead.
       return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
     } catch (error) {
-      // If the disk is failing, the read that verifies the bytes will report it.
+      // After a disk error, treats the file as modified. If the disk is failing, the verifying read will report that.
       if (!(error instanceof DiskError)) throw error;
       return true;
     }
@@ -219,7 +231,7 @@ export class Segment implements Poolable {
     }
   }
 
-  /** Gives the segment indexes that were loaded or built. */
+  /** Sets the segment's indexes after they were loaded or built. */
   useIndexes(indexes: SegmentIndexes): void {
     this.indexes = indexes;
     if (this.sealed) this.#pool.hold(this, this.#loadedIndexBytes());
@@ -239,7 +251,7 @@ export class Segment implements Poolable {
     if (this.sealed && this.pins + this.indexPins === 0) this.indexes = null;
   }
 
-  /** Writes whole batches at the end, in one write. Throws DiskError; then the segment is as it was. */
+  /** Appends whole batches to the file, in one write. Throws DiskError, in which case the segment is unchanged. */
   write(bytes: Uint8Array): void {
     const file = this.file();
     const position = this.sizeBytes;
@@ -266,7 +278,7 @@ export class Segment implements Poolable {
     this.#bytesSinceIndexEntry += batch.sizeBytes;
   }
 
-  /** Updates the largest timestamp with that of a batch. A batch that compaction has emptied has no timestamp. */
+  /** Updates the segment's largest timestamp from `batch`. Ignores batches that compaction has emptied. */
   noteTimestamp(batch: IndexedBatch): void {
     if (batch.maxTimestamp <= this.maxTimestamp || batch.recordsCount === 0) return;
     this.maxTimestamp = batch.maxTimestamp;
@@ -274,8 +286,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Drops the index entries of batches that no longer exist. Returns the position of the last remaining entry. The
-   * largest timestamp is known only up to that position.
+   * Drops the index entries beyond the segment's size, and returns the file position of the last remaining entry. The
+   * caller must scan from there to restore the largest timestamp.
    */
   cutIndexesToSize(): number {
     const { offsets, times } = this.indexes!;
@@ -310,8 +322,7 @@ export class Segment implements Poolable {
     const offsets = OffsetIndex.decode(this.baseOffset, offsetBytes, this.sizeBytes);
     const times = TimeIndex.decode(this.baseOffset, timeBytes);
     if (offsets === null || times === null) return false;
-    // An empty time index is correct only if no record has a timestamp. Rebuilding the indexes shows whether that is
-    // the case.
+    // Distrusts an empty time index, and has it rebuilt once. It is correct only if no record has a timestamp.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
     this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });
@@ -324,14 +335,17 @@ export class Segment implements Poolable {
     this.maxTimestampOffset = lastOffset;
   }
 
-  /** Nothing is appended any more from now on. */
+  /** Marks the segment as closed for appends, and completes its time index. */
   seal(): void {
     this.closeTimeIndex();
     this.sealed = true;
     if (this.indexes !== null) this.useIndexes(this.indexes);
   }
 
-  /** Ends the time index with the largest timestamp, so that it can be found without a scan. */
+  /**
+   * Adds the segment's largest timestamp as the last entry of the time index, so that it can be read later without a
+   * scan.
+   */
   closeTimeIndex(): void {
     if (this.maxTimestamp > NO_TIMESTAMP) {
       this.indexes?.times.maybeAppend(this.maxTimestamp, this.maxTimestampOffset);
@@ -374,8 +388,8 @@ export class Segment implements Poolable {
     await this.#saveIndex(TIME_INDEX_SUFFIX, indexes.times.encode(), options.sync);
     const { abortedTxns } = this;
     if (abortedTxns === null) return;
-    // An existing file is overwritten even with an empty index, because the segment may have had aborted transactions
-    // before.
+    // Creates no file for an empty index. But an existing file is overwritten, because it may list aborted transactions
+    // that no longer exist.
     if (abortedTxns.count === 0 && !this.#disk.exists(this.path(TXN_INDEX_SUFFIX))) return;
     await this.#saveIndex(TXN_INDEX_SUFFIX, abortedTxns.encode(), options.sync);
   }
@@ -391,8 +405,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Like {@link replaceIndexes}, for the file of aborted transactions. If there are no aborted transactions, no file is
-   * kept, because the next start would treat an empty file as damaged. Throws DiskError.
+   * Writes the aborted-transaction index atomically. If the index is empty, deletes the file instead, because the next
+   * start would treat an empty file as damaged. Throws DiskError.
    */
   async replaceAbortedTxns(): Promise<void> {
     const path = this.path(TXN_INDEX_SUFFIX);
@@ -447,13 +461,13 @@ export class Segment implements Poolable {
     for (const fileSuffix of SEGMENT_FILE_SUFFIXES) this.#disk.remove(this.path(fileSuffix));
   }
 
-  /** Like `removeFiles`, without blocking the event loop. */
+  /** Removes the segment's files without blocking the event loop. */
   async removeFilesAside(): Promise<void> {
     this.close();
     for (const fileSuffix of SEGMENT_FILE_SUFFIXES) await this.#disk.removeAside(this.path(fileSuffix));
   }
 
-  /** Closes the file for good. */
+  /** Closes the file permanently; the segment cannot reopen it. */
   close(): void {
     this.#closed = true;
     this.#pool.drop(this);

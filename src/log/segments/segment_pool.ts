@@ -26,7 +26,7 @@ export interface SegmentPoolLimits {
 }
 
 export class SegmentPool {
-  /** For reads of the segments' files. */
+  /** The buffer pool for reads of segment files. */
   readonly readBuffers = new ReadBuffers();
   /**
    * The limit of concurrent flushes, and also of concurrent reads. They are limited because their files cannot be
@@ -55,7 +55,10 @@ export class SegmentPool {
     return this.#indexBytes;
   }
 
-  /** Records that `segment` has its file open or holds `indexBytes` of indexes. Evicts other segments if necessary. */
+  /**
+   * Records that `segment` has its file open or holds `indexBytes` of indexes. Evicts other segments if a limit is
+   * exceeded.
+   */
   hold(segment: Poolable, indexBytes: number): void {
     this.#indexBytes += indexBytes - (this.#holders.get(segment) ?? 0);
     this.#holders.set(segment, indexBytes);
@@ -69,7 +72,7 @@ export class SegmentPool {
     this.#holders.delete(segment);
   }
 
-  /** Closes some files that are not in use, the least recently used first. False when there is none. */
+  /** Closes some idle segment files, least recently used first. Returns false if no file is idle. */
   closeSome(): boolean {
     let left = Math.ceil(this.#holders.size / 8);
     const idle = [...this.#holders.keys()].filter(({ pins }) => pins === 0);
@@ -78,7 +81,7 @@ export class SegmentPool {
   }
 
   #makeRoom(newcomer: Poolable): void {
-    // Each holder is visited at most twice, because the first visit may only clear its `used` flag.
+    // Limits the eviction sweep to two visits per segment. The first visit may only clear the segment's `used` flag.
     let looks = this.#holders.size * 2;
     for (const [segment, indexBytes] of this.#holders) {
       const full = this.#holders.size > this.#limits.maxOpenFiles ||

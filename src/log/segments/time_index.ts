@@ -15,9 +15,12 @@ export const TIME_INDEX_ENTRY_BYTES = 12;
 
 export class TimeIndex {
   readonly baseOffset: number;
-  /** Ascending. An array of numbers needs no more memory than an array of 64-bit integers, and creates no bigint. */
+  /**
+   * The timestamps of the entries, in ascending order. A plain array needs no more memory than a BigInt64Array, and
+   * reading it allocates no bigint.
+   */
   readonly #timestamps: Long[] = [];
-  /** Relative to the base offset. */
+  /** The offsets of the entries, relative to the base offset. */
   readonly #offsets: number[] = [];
 
   constructor(baseOffset: number) {
@@ -79,7 +82,7 @@ export class TimeIndex {
     this.#timestamps.length = this.#offsets.length = count;
   }
 
-  /** The content of the file. */
+  /** Encodes the entries as the content of the `.timeindex` file. */
   encode(): Uint8Array {
     const writer = new ByteWriter(this.sizeBytes);
     for (const [entry, timestamp] of this.#timestamps.entries()) {

@@ -11,7 +11,7 @@ import { crc32c } from "../../records/checksums/crc32c.ts";
 import { TXN_INDEX_ENTRY_BYTES, txnIndexEntries, type TxnIndexEntry } from "../inspect/index_entries.ts";
 
 export class TxnIndex {
-  /** In the order of their markers. */
+  /** The aborted transactions, sorted by the offset of their marker. */
   readonly #entries: TxnIndexEntry[] = [];
   #crc: number | null = null;
 
@@ -23,7 +23,7 @@ export class TxnIndex {
     return this.#entries;
   }
 
-  /** The checksum of the file, whose format has none; 0 without entries. */
+  /** The CRC-32C of the encoded index, or 0 if it is empty. The file format has no checksum of its own. */
   get crc(): number {
     return this.#crc ??= this.count === 0 ? 0 : crc32c(this.encode());
   }
@@ -32,7 +32,7 @@ export class TxnIndex {
     return this.#entries[entry]!;
   }
 
-  /** Adds a transaction whose marker comes after the markers of all others here. */
+  /** Adds an aborted transaction. Its marker must come after the markers of all existing entries. */
   append({ producerId, firstOffset, lastOffset, lastStableOffset }: TxnIndexEntry): void {
     const last = this.#entries.at(-1);
     assert(last === undefined || lastOffset > last.lastOffset, "the markers of aborted transactions ascend");
@@ -51,7 +51,7 @@ export class TxnIndex {
     this.#crc = null;
   }
 
-  /** The content of the file. */
+  /** Encodes the entries as the content of the `.txnindex` file. */
   encode(): Uint8Array {
     const writer = new ByteWriter(this.count * TXN_INDEX_ENTRY_BYTES);
     for (const { producerId, firstOffset, lastOffset, lastStableOffset } of this.#entries) {
@@ -70,7 +70,7 @@ export class TxnIndex {
     return damage === null ? TxnIndex.of(entries) : null;
   }
 
-  /** An index of these entries, whose markers ascend. */
+  /** Creates an index from `entries`, which must be sorted by marker offset. */
   static of(entries: readonly TxnIndexEntry[]): TxnIndex {
     const index = new TxnIndex();
     for (const entry of entries) index.append(entry);

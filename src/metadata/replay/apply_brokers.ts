@@ -6,7 +6,7 @@ import type { BrokerImage, ControllerImage } from "../image.ts";
 import type { RecordOf } from "../record_codec.ts";
 import type { RegisterBrokerRecord, RegisterControllerRecord } from "../records.ts";
 
-/** A change of a broker that stays registered. */
+/** A metadata record that changes an existing broker registration. */
 type BrokerChange = RecordOf<"BrokerRegistrationChangeRecord" | "FenceBrokerRecord" | "UnfenceBrokerRecord">;
 
 export function brokerFromRecord(record: RegisterBrokerRecord): BrokerImage {
@@ -44,7 +44,10 @@ function supportedFeatures(
   );
 }
 
-/** The registration after a change. In change records 1 means yes, -1 no, and 0 unchanged. */
+/**
+ * Returns the broker's registration with `change` applied. In the flags of a change record, 1 means true, -1 false, and
+ * 0 unchanged.
+ */
 export function applyBrokerChange(broker: BrokerImage, change: BrokerChange): BrokerImage {
   switch (change.type) {
     case "FenceBrokerRecord":

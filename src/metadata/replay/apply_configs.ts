@@ -1,4 +1,4 @@
-/** Applies ConfigRecords: one setting of one resource each. */
+/** Applies ConfigRecords to the metadata. Each record sets or removes one config of one resource. */
 
 import {
   type ConfigResource,
@@ -17,7 +17,7 @@ export class ConfigsDelta {
     this.#base = base;
   }
 
-  /** A null value removes the setting, so that the default applies again. */
+  /** Applies one ConfigRecord. A null value removes the setting, so that the default applies again. */
   set(record: ConfigRecord): void {
     const settings = this.#settings(configResourceKey(record.resourceType, record.resourceName));
     if (record.value === null) settings.delete(record.name);
@@ -40,7 +40,7 @@ export class ConfigsDelta {
     return { image: editor.build(), changes: [...this.#changed.keys()].map(parseConfigResourceKey) };
   }
 
-  /** A copy of a resource's settings that may be changed, made once. */
+  /** Returns the mutable settings of a resource. They are copied from the base image on first use. */
   #settings(key: ConfigResourceKey): Map<string, string> {
     let settings = this.#changed.get(key);
     if (settings === undefined) {

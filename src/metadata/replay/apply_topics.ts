@@ -7,7 +7,7 @@ import type { TopicChange } from "../change.ts";
 import type { LeaderRecoveryState, PartitionImage, TopicImage, TopicsImage } from "../image.ts";
 import type { PartitionChangeRecord, PartitionRecord, TopicRecord } from "../records.ts";
 
-/** PartitionChangeRecord's leader for "unchanged". */
+/** The value of `leader` in a PartitionChangeRecord that means "the leader is unchanged". */
 const NO_LEADER_CHANGE = -2;
 
 /** A topic whose partitions may be changed in place. */
@@ -23,7 +23,7 @@ interface TopicDraft {
 export class TopicsDelta {
   readonly #base: TopicsImage;
   readonly #drafts = new Map<Uuid, TopicDraft>();
-  /** Ids of topics that this delta created, by name: they are not in the base yet. */
+  /** The ids of the topics that this delta has created, by name. They are not in the base image yet. */
   readonly #created = new Map<string, Uuid>();
 
   constructor(base: TopicsImage) {
@@ -69,7 +69,10 @@ export class TopicsDelta {
     return topic.name;
   }
 
-  /** KIP-966: a topic whose min.insync.replicas changes forgets its eligible leader replicas; "" means all topics. */
+  /**
+   * Clears the eligible leader replicas of the topic `name`, or of all topics if `name` is "". This is needed when
+   * `min.insync.replicas` changes (KIP-966).
+   */
   clearElr(name: string): void {
     if (name === "") {
       const ids = new Set([...this.#base.byId.keys(), ...this.#created.values()]);
@@ -83,11 +86,12 @@ export class TopicsDelta {
 
   apply(): { readonly image: TopicsImage; readonly changes: ReadonlyMap<Uuid, TopicChange> } {
     const changes = new Map<Uuid, TopicChange>();
-    // Most records change no topic. Then the same map object is returned, which makes images quick to compare.
+    // Returns the base object itself if no topic changed, which is the usual case. Images can then be compared by
+    // identity.
     if (this.#drafts.size === 0) return { image: this.#base, changes };
     const byName = this.#base.byName.edit();
     const byId = this.#base.byId.edit();
-    // Removed topics first, because a new topic may already have the same name.
+    // Applies removals first, because a new topic may have the name of a removed one.
     for (const { id, name, before, removed } of this.#drafts.values()) {
       if (!removed || before === null) continue;
       byName.delete(name);
@@ -161,7 +165,7 @@ export function changePartition(before: PartitionImage, record: PartitionChangeR
   };
 }
 
-/** The directory of each replica; the zero id ("migrating") where the log has none. */
+/** Returns one directory id per replica. Missing ids are filled with the zero id, which means "migrating". */
 function directoriesOf(directories: readonly Uuid[], replicas: number): readonly Uuid[] {
   if (directories.length === replicas) return directories;
   return Array.from({ length: replicas }, (_, index) => directories[index] ?? ZERO_UUID);

@@ -104,7 +104,7 @@ export class MetadataDelta {
         return void this.#tokens.delete(record.data.tokenId);
       case "NoOpRecord":
       case "ZkMigrationStateRecord":
-      // image_loader.ts handles transactions.
+      // Transaction records change nothing here, because image_loader.ts handles them.
       case "BeginTransactionRecord":
       case "EndTransactionRecord":
       case "AbortTransactionRecord":
@@ -114,7 +114,10 @@ export class MetadataDelta {
     }
   }
 
-  /** The image after all replayed records, the last of which is at `last`, and the difference. */
+  /**
+   * Returns the new image with all replayed records, and its difference from the base image. `last` is the log position
+   * of the last record.
+   */
   apply(last: RecordPosition): { readonly image: MetadataImage; readonly change: MetadataChange } {
     const { base } = this;
     const topics = this.#topics.apply();
@@ -150,7 +153,8 @@ export class MetadataDelta {
   }
 
   /**
-   * Throws DecodeError for an unsupported level, because this program would misread the records written at that level.
+   * Sets a finalized feature level. Throws DecodeError for an unsupported level, because Sluice would misread the
+   * records written at that level.
    */
   #setFeature(name: string, level: number): void {
     const max = SUPPORTED_FEATURES.get(name)?.max ?? 0;
@@ -161,7 +165,7 @@ export class MetadataDelta {
       );
     }
     this.#features ??= new Map(this.base.features);
-    // Level 0 of anything but metadata.version is the same as not being finalized (KIP-1022).
+    // Level 0 means that the feature is not finalized (KIP-1022), so its entry is removed.
     if (level === 0) this.#features.delete(name);
     else this.#features.set(name, level);
   }

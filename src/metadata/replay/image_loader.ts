@@ -37,7 +37,7 @@ export class ImageLoader {
     this.#image = image;
   }
 
-  /** The newest image without an open transaction. */
+  /** The newest image. It does not include the records of an open transaction. */
   get image(): MetadataImage {
     return this.#image;
   }
@@ -46,13 +46,16 @@ export class ImageLoader {
     return this.#transaction !== null;
   }
 
-  /** Continues from the image of a snapshot. */
+  /** Replaces the current image with one loaded from a snapshot, and discards any open transaction. */
   reset(image: MetadataImage): void {
     this.#image = image;
     this.#transaction = null;
   }
 
-  /** Takes over an image that was made by applying the next batch to {@link image}. */
+  /**
+   * Sets the current image to `update.image`. The caller must have built it by applying the next batch to
+   * {@link image}.
+   */
   accept(update: ImageUpdate): void {
     assert(this.#transaction === null, "an image is not taken over inside a metadata transaction");
     this.#image = update.image;
@@ -66,7 +69,10 @@ export class ImageLoader {
     return finish(this.steps(batch));
   }
 
-  /** Like {@link load}, but applies one record per step. Do not run further steps after a {@link reset}. */
+  /**
+   * Applies a batch like {@link load}, but yields before each record. The generator must not be resumed after a
+   * {@link reset}.
+   */
   *steps(batch: MetadataBatch): Generator<void, ImageUpdate[]> {
     const updates: ImageUpdate[] = [];
     let image = this.#image;
@@ -102,8 +108,8 @@ export class ImageLoader {
           pending++;
       }
     }
-    // The image's offset also advances for control batches and aborted transactions, because snapshots are named after
-    // that offset.
+    // Publishes an image even for a control batch or an aborted transaction. The image's offset must advance, because
+    // snapshots are named after it.
     if (this.#transaction === null) publish(batch.lastOffset);
     this.#image = image;
     return updates;

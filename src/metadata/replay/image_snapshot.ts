@@ -5,7 +5,10 @@ import { metadataVersionOf, parseConfigResourceKey } from "../image.ts";
 import { type FeatureRange, METADATA_VERSION, MetadataVersion } from "../features.ts";
 import type { MetadataRecordDraft } from "../record_codec.ts";
 
-/** The records of a snapshot, in Kafka's order: features first, because they say how to read the rest. */
+/**
+ * Yields the records of a snapshot in Kafka's order. Feature levels come first, because they determine how the other
+ * records are read.
+ */
 export function* snapshotRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   yield* featureRecords(image);
   yield* brokerRecords(image);

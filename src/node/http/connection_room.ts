@@ -7,7 +7,10 @@ import type { Disk } from "../../platform/disk.ts";
 import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
 import { isCrowded } from "../open_files.ts";
 
-/** The next check runs before new connections can use more than this fraction of the files. */
+/**
+ * The number of requests between two checks of the open files, as a fraction of the open-file limit. Each request may
+ * have opened a new connection.
+ */
 const SHARE_PER_LOOK = 1 / 16;
 
 export class ConnectionRoom {
@@ -32,7 +35,7 @@ export class ConnectionRoom {
     if (this.#isCrowded) this.#closeIdle();
   }
 
-  /** Answers a request with a handler. */
+  /** Passes a request to `handler`. If file descriptors are scarce, closes the connection after the response. */
   answer(handler: HttpHandler, request: Request, info: HttpRequestInfo): Response | Promise<Response> {
     if (++this.#requests >= this.#requestsPerLook) this.look();
     return this.#isCrowded ? lastAnswer(handler, request, info) : handler(request, info);

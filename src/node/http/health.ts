@@ -6,7 +6,7 @@ import { rangeText } from "../../log/damage/integrity.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { ShownBroker, ShownNode } from "./parts.ts";
 
-/** How many damaged ranges a check names; `sluice doctor` has all. */
+/** The maximum number of damaged ranges that a health check lists. `sluice doctor` lists all of them. */
 const MAX_NAMED = 20;
 
 export class NodeHealth implements HealthSource {
@@ -65,7 +65,10 @@ export class NodeHealth implements HealthSource {
     return check(name, true, `The broker is registered with epoch ${broker.epoch} and not fenced.`);
   }
 
-  /** The voters that do not fetch from the leader; only the leader knows them. */
+  /**
+   * Returns a sentence that names the voters that have stopped fetching from the leader, or "" if there are none. Only
+   * the leader has this information.
+   */
   #silentVoters(): string {
     const { id, quorum, config } = this.#node;
     const sinceMs = this.#clock.monotonicMs() - 2 * config.get("controller.quorum.fetch.timeout.ms");
@@ -75,7 +78,10 @@ export class NodeHealth implements HealthSource {
       : ` It has no contact with voter ${silent.map((one) => one.id).join(", ")}.`;
   }
 
-  /** A cluster whose quorum has no leader still serves requests: only metadata changes have to wait. */
+  /**
+   * Checks that the metadata quorum has a leader. A failure does not make the node unready, because only metadata
+   * changes need a leader.
+   */
   #quorum(): HealthCheck {
     const { id, config, controller, quorum } = this.#node;
     const { leaderId, leaderEpoch } = quorum.leadership;
@@ -92,7 +98,10 @@ export class NodeHealth implements HealthSource {
   }
 }
 
-/** Producers need an online directory with free space. */
+/**
+ * Checks the log directories and their free space. The node is unready only if all directories have failed or all are
+ * full.
+ */
 function storage({ broker }: ShownBroker): HealthCheck[] {
   const disks = broker.metrics.directories();
   const failed = disks.filter((disk) => !disk.isOnline).map((disk) => disk.path);
@@ -116,8 +125,9 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
 }
 
 /**
- * After an unclean stop, each partition becomes available as soon as its log is checked. In a cluster, a rolling
- * restart should not go on to the next broker until this broker is ready. Clients of a single broker need not wait.
+ * Checks that no log still needs recovery after an unclean shutdown. In a cluster this is required for readiness, so
+ * that a rolling restart waits for this broker. A single broker is ready at once, and serves each partition as soon as
+ * it is recovered.
  */
 function logs({ broker }: ShownBroker): HealthCheck {
   const unchecked = broker.metrics.directories().reduce((sum, disk) => sum + disk.uncheckedLogs, 0);
@@ -127,7 +137,9 @@ function logs({ broker }: ShownBroker): HealthCheck {
   return { ...check("logs", unchecked === 0, detail), isNeededForReady: broker.image.brokers.size > 1 };
 }
 
-/** The node still serves its remaining records, so damage does not make it unready. */
+/**
+ * Checks for damaged or lost records. Damage does not make the node unready, because it still serves its other records.
+ */
 function records({ broker }: ShownBroker): HealthCheck {
   const ranges = [...broker.partitions()].flatMap((partition) =>
     reportedMissing(partition).map((range) =>

@@ -16,12 +16,14 @@ import { configuredListeners } from "../listeners/listeners.ts";
 import type { NodeContext } from "../node_context.ts";
 import { tokenCheck } from "../login/oauth_tokens.ts";
 
-/** Bearer tokens are checked as at a listener of this name: `listener.name.http.sasl.oauthbearer.*`. */
+/**
+ * The listener name under which the settings for bearer tokens are looked up: `listener.name.http.sasl.oauthbearer.*`.
+ */
 const LISTENER = "HTTP";
 
 /**
- * Checks each request against its user's permissions if there is an authorizer, and requires a login if `http.login` is
- * set. Without a login every client is `User:ANONYMOUS`, as on a listener without authentication.
+ * Wraps `handler` with authentication and authorization. A login is required if `http.login` is set; otherwise every
+ * client is `User:ANONYMOUS`. Permissions are checked if an authorizer is configured.
  */
 export async function withLogin(handler: SentHandler, context: NodeContext): Promise<HttpHandler> {
   const { options: { config }, platform, logger } = context;
@@ -68,7 +70,7 @@ async function authenticatorOf({ options: { config }, platform, logger, accounts
   });
 }
 
-/** The rights of clients by the newest ACLs. */
+/** Checks the permissions of HTTP clients against the current ACLs. */
 class Rights {
   readonly #access: Access;
   readonly #image: () => MetadataImage;
@@ -84,7 +86,7 @@ class Rights {
     return this.#access.has({ connection }, right, name);
   }
 
-  /** Whether a client has a right; a refusal is logged. */
+  /** Returns true if the client has the required permission. Logs a denial. */
   allows(connection: Client, { right, name, orAnyTopic }: Need): boolean {
     if (!this.#access.isRestricted) return true;
     const { byName } = this.#latest().topics;
@@ -100,7 +102,7 @@ class Rights {
     return !this.makesTopic({ right, name }) || mayCreate();
   }
 
-  /** Producing to a topic that does not exist creates the topic. */
+  /** Returns true if the request would create a topic, because it produces to one that does not exist. */
   makesTopic({ right, name }: Need): boolean {
     return right === TopicRight.WRITE && name !== null && !this.#image().topics.byName.has(name);
   }

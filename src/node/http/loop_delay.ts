@@ -1,6 +1,6 @@
 /**
- * Measures the event loop delay as the time by which a timer fires late. The cause of a delay is listed with the
- * longest turns; it is "unknown" if no component recorded it.
+ * Measures the event loop delay: how late a timer fires. Each delay is attributed to the work that blocked the loop, or
+ * to "unknown" if no component recorded that work.
  */
 
 import { Histogram } from "../../metrics/histogram.ts";
@@ -11,7 +11,7 @@ const PERIOD_MS = 250;
 
 export class LoopDelay {
   readonly histogram = new Histogram();
-  /** The longest delay since the last call. */
+  /** The longest delay since the last call of `takeMaxMs`. */
   #maxMs = 0;
   readonly #timer: Timer;
   readonly #parts: { readonly clock: Clock; readonly timers: Timers };
@@ -30,14 +30,14 @@ export class LoopDelay {
     });
   }
 
-  /** The longest delay since the last call. */
+  /** Returns the longest delay since the last call, and resets it. */
   takeMaxMs(): number {
     const maxMs = this.#maxMs;
     this.#maxMs = 0;
     return maxMs;
   }
 
-  /** The longest recent turns of the event loop in milliseconds, by the name of the work. */
+  /** Returns the longest recent time for which each kind of work blocked the event loop, in milliseconds. */
   longestTurns(): ReadonlyMap<string, number> {
     const { clock, timers } = this.#parts;
     return timers.turns?.longest(clock.monotonicMs()) ?? new Map();

@@ -160,7 +160,7 @@ export class NodeMetrics implements MetricsSource {
     return this.#node.serving?.broker.image ?? this.#node.quorum.image;
   }
 
-  /** Counts every new leader; the loss of the old leader is part of the same change. */
+  /** Counts an election when the quorum has a new leader. The period without a leader is not counted separately. */
   #onLeader(): void {
     const { leaderId: id, leaderEpoch: epoch } = this.#node.quorum.leadership;
     if (id < 0 || (id === this.#leader.id && epoch === this.#leader.epoch)) return;
@@ -168,7 +168,7 @@ export class NodeMetrics implements MetricsSource {
     this.#elections++;
   }
 
-  /** A leader that has to recover was elected from outside the ISR (KIP-704). */
+  /** Counts unclean elections. A new leader in the RECOVERING state was elected from outside the ISR (KIP-704). */
   #onChange({ topics }: MetadataChange): void {
     for (const { before, after, partitions } of topics.values()) {
       for (const index of partitions) {

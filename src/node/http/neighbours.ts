@@ -1,7 +1,6 @@
 /**
- * The brokers of one machine share the first broker's HTTP port. The first broker forwards requests with `?node=N` to
- * the others. They accept requests only from the first broker, which authenticates with a key that only these brokers
- * know.
+ * The brokers of one machine share the first broker's HTTP port. The first broker forwards a request with `?node=N` to
+ * broker N. The other brokers accept only forwarded requests, which carry a key that only these brokers know.
  */
 
 import { pathOf } from "../../http/origin/url.ts";
@@ -18,14 +17,14 @@ export interface Neighbours {
 }
 
 const KEY_HEADER = "x-sluice-neighbour";
-/** Pages about a single node. */
+/** The paths whose response differs between nodes. Only requests for these paths are forwarded. */
 const OWN_PATHS = /^\/(metrics|live|health(\/.*)?)$/;
-/** Request headers that are forwarded to a neighbour. */
+/** The request headers that are forwarded to another broker of this machine. */
 const PASSED_HEADERS = ["accept", "authorization"];
-/** Response headers of a neighbour that are returned to the client. */
+/** The response headers of another broker that are passed back to the client. */
 const KEPT_HEADERS = ["content-type", "cache-control", "retry-after", "www-authenticate"];
 
-/** Wraps a handler for the requests that a neighbour forwards. */
+/** Wraps `handler` so that it accepts only requests forwarded by the machine's first broker. */
 export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): HttpHandler {
   return (request, info) => {
     if (request.headers.get(KEY_HEADER) === key) return handler(request, info);
@@ -37,7 +36,7 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
   };
 }
 
-/** Wraps a handler so that requests about a neighbour are forwarded to that neighbour. */
+/** Wraps `handler` so that requests with `?node=N` are forwarded to that broker of this machine. */
 export function withNeighbours(
   handler: SentHandler,
   { key, addresses }: Neighbours,

@@ -34,9 +34,9 @@ import { RemoteEnds } from "./remote_ends.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
 /**
- * The most requests that start in one turn of the event loop; together they take a millisecond or two. Without a limit
- * nothing else would run, because runtimes keep accepting connections while any are pending, and fast clients reconnect
- * within the same turn.
+ * The maximum number of requests that start in one iteration of the event loop; together they take a millisecond or
+ * two. Without a limit, HTTP could starve all other work: the runtime keeps accepting pending connections, and fast
+ * clients reconnect within the same iteration.
  */
 const REQUESTS_PER_TURN = 8;
 /** How long open responses may take when the node stops, in milliseconds. */
@@ -46,7 +46,7 @@ const STOP_GRACE_MS = 1_000;
  */
 const HISTORY_AFTER_MS = 2_000;
 
-/** The response of a starting node: alive, but not ready. */
+/** The handler that is used during startup. It reports the node as alive, but not ready. */
 const starting: HttpHandler = ({ url }) => {
   const isProbe = pathOf(url) === "/health/live";
   const status = isProbe ? "up" : "down";
@@ -67,7 +67,7 @@ interface Serving {
 
 export class NodeHttp {
   readonly #context: NodeContext;
-  /** Serves everything; null where `http.listen` is off. */
+  /** The main HTTP server; null if `http.listen` is off. */
   #server: HttpServer | null = null;
   #handler: HttpHandler = starting;
   /** The listeners of the schema registry. */
@@ -118,19 +118,23 @@ export class NodeHttp {
     return http;
   }
 
-  /** Null where `http.listen` is off. */
+  /** The address of the main HTTP server; null if `http.listen` is off. */
   get address(): Address | null {
     return this.#server?.address ?? null;
   }
 
   /**
-   * Whether only the other brokers of this machine may send requests, because this broker is not the machine's first.
+   * True if this broker is not the first on its machine. Its HTTP port then accepts only requests that the first broker
+   * forwards.
    */
   get #isHidden(): boolean {
     return this.#context.options.neighbours?.addresses === null;
   }
 
-  /** The config with the actual HTTP port, if the system chose it: tools use that port to find the schema registry. */
+  /**
+   * Returns `config` with the actual port in `http.listen`, if the operating system chose the port. Tools read that
+   * setting to find the schema registry.
+   */
   settled(config: BrokerConfig): BrokerConfig {
     const wanted = httpAddress(config);
     const port = this.address?.port ?? wanted?.port;
@@ -139,7 +143,7 @@ export class NodeHttp {
     return new BrokerConfig(new Map(config.statics).set("http.listen", { text, origin: "node" }));
   }
 
-  /** The listeners that serve the schema registry alone. */
+  /** The addresses of the listeners that serve only the schema registry. */
   get registryAddresses(): Address[] {
     return this.#registries.map(({ address }) => address);
   }
@@ -237,7 +241,7 @@ export class NodeHttp {
   }
 }
 
-/** The context without the parts that sample the node periodically. */
+/** The HTTP context without the live snapshot and the history, which sample the node periodically. */
 type NodePart = Omit<HttpContext, "live" | "past">;
 
 async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {

@@ -18,11 +18,11 @@ export type Usage = Pick<Process, "memory" | "cpu">;
 export interface ShownBroker {
   readonly broker: Broker;
   readonly server: Server;
-  /** The request handlers of its listeners. */
+  /** The request handlers of the broker's listeners. */
   readonly apis: HandlerTable;
 }
 
-/** A node that serves. */
+/** The view of a running node that its HTTP routes use. */
 export interface ShownNode {
   readonly id: NodeId;
   readonly clusterId: string;
@@ -32,11 +32,11 @@ export interface ShownNode {
   readonly quorum: MetadataQuorum;
   /** Null on a node without the controller role. */
   readonly controller: Controller | null;
-  /** Serves the other nodes and this node's own broker. */
+  /** The server that handles controller requests from other nodes and from this node's own broker. */
   readonly peerServer: Server;
   /** Null on a node without the broker role. */
   readonly serving: ShownBroker | null;
-  /** Null where it is off. */
+  /** The gossip statistics; null if gossip is disabled. */
   readonly gossip: { readonly sample: GossipSample } | null;
   readonly usage: Usage | null;
   readonly demo: DemoControl | null;

@@ -1,6 +1,6 @@
 /**
- * The end offsets of partitions that this broker's groups consume but that have no replica on this broker. The offsets
- * are requested from the leaders only while somebody views the lag.
+ * Fetches the end offsets that are needed to compute consumer lag, for partitions without a replica on this broker. The
+ * offsets are requested from the leaders only while somebody views the lag.
  */
 
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
@@ -19,7 +19,7 @@ export interface RemoteEndsParts {
 
 const INTERVAL_MS = 5_000;
 const TIMEOUT_MS = 3_000;
-/** How long the offsets are still fetched after the last view. */
+/** How long a partition's end offset is still refreshed after its lag was last viewed. */
 const UNUSED_MS = 120_000;
 
 class Wanted implements Followed, RemoteEnd {
@@ -54,7 +54,10 @@ export class RemoteEnds {
     this.#history = new EndOffsetHistory(parts.clock.wallMs());
   }
 
-  /** The last known end offset of a partition. If it is unknown, the next round requests it. */
+  /**
+   * Returns the last known end offset of a partition, and registers the partition for periodic refresh. Returns
+   * undefined until the offset is known.
+   */
   find(topic: string, partition: number): RemoteEnd | undefined {
     const key = `${topic}/${partition}`;
     let wanted = this.#wanted.get(key);

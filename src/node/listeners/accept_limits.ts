@@ -6,7 +6,7 @@ import { AcceptRate } from "../../server/limits/accept_rate.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 
 const NAME = "max.connection.creation.rate";
-/** The default of the config. */
+/** The default of `max.connection.creation.rate`, which means no limit. */
 const NO_LIMIT = 0x7fffffff;
 
 /** `config` returns the node's current configs, which can change at run time. */
@@ -17,7 +17,8 @@ export function acceptRate(config: () => BrokerConfig): AcceptRate {
   };
   return new AcceptRate(windows, (listener) => {
     const now = config();
-    // If there is a separate inter-broker listener, clients must not use up its connection rate.
+    // Exempts a separate inter-broker listener from the broker-wide limit, so that clients cannot lock out other
+    // brokers.
     const isProtected = now.get("listeners").length > 1 &&
       listener.toUpperCase() === interBrokerListener(now).toUpperCase();
     return {

@@ -27,9 +27,7 @@ const SETTINGS: readonly BrokerConfigName[] = [
   "advertised.listeners",
   "listener.security.protocol.map",
 ];
-/**
- * A port that was just released may not be free yet, so binding is retried. These are the attempts and the back-off.
- */
+/** How often and with which pause binding is retried. A port that was just released may not be free yet. */
 const ATTEMPTS = 20;
 const PAUSE_MS = 50;
 
@@ -47,10 +45,10 @@ export class ClientListeners {
   readonly #open = new Map<string, ConfiguredListener>();
   /** The name of the listener between brokers. */
   readonly #among: string;
-  /** The APIs of the listeners, once they serve. */
+  /** The request handlers of the listeners; undefined until they start serving. */
   #apis: HandlerTable | undefined;
   #unfollow: () => void = () => {};
-  /** Settles after the last change, so that changes run one after the other. */
+  /** A promise chain that applies listener changes one after the other. */
   #settled: Promise<void> = Promise.resolve();
   #isStopped = false;
 
@@ -81,7 +79,10 @@ export class ClientListeners {
     return this.listeners.map((one) => endpointOf(one, this.addresses.get(one.name)!, hostName));
   }
 
-  /** Starts to serve, and follows the configs; `onMoved` gets the endpoints after every change. */
+  /**
+   * Starts serving requests, and applies later changes of the listener configs. Calls `onMoved` with the new endpoints
+   * after every change.
+   */
   async serve(
     config: BrokerConfig,
     apis: HandlerTable,
@@ -101,7 +102,7 @@ export class ClientListeners {
     });
   }
 
-  /** Stops following the configs. */
+  /** Stops applying changes of the listener configs. */
   stop(): void {
     this.#isStopped = true;
     this.#unfollow();
@@ -166,7 +167,8 @@ export class ClientListeners {
     }
     const others = [...wanted.values()].filter((one) => !isSame(this.#open.get(one.name), one));
     const moved = others.filter((one) => !isAtSamePlace(this.#open.get(one.name), one));
-    // A port must be released before another listener can use it. Its connections stay open.
+    // Unbinds all moving listeners first, because another listener may need their port. Their existing connections stay
+    // open.
     for (const { name } of moved) if (this.#open.has(name)) this.server.unbind(name, { ends: false });
     for (const listener of others) {
       if (this.#isStopped) break;
@@ -220,7 +222,8 @@ export class ClientListeners {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
     this.#open.set(name, listener);
-    // Clients verify the certificate against the advertised name, so an IP address of the machine cannot replace it.
+    // A TLS listener always advertises a fixed name, not the IP address that a client connected to, because clients
+    // verify the certificate against that name.
     if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
     else this.advertised.delete(name);
   }

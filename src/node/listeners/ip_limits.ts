@@ -16,8 +16,8 @@ export class IpLimits {
   }
 
   /**
-   * Parses `HOST:COUNT` entries into limits by address, in the form of `canonicalHost`. As in Kafka, names are resolved
-   * when the config changes. Names that are not resolved yet are omitted.
+   * Parses `HOST:COUNT` entries, and returns the limits keyed by address (see `canonicalHost`). As in Kafka, host names
+   * are resolved when the config changes. Names that are not resolved yet are omitted.
    */
   in(text: string): ReadonlyMap<string, number> {
     if (text !== this.#text) {

@@ -13,7 +13,7 @@ import { isWildcard, parsePeerAddress } from "../../platform/network/address.ts"
 import { type Address, type ListenOptions, NetworkError } from "../../platform/network/network.ts";
 import type { Server } from "../../server/server.ts";
 
-/** A listener, as configured: port 0 asks for any free one. */
+/** A listener as it is configured. Port 0 means any free port. */
 export interface ConfiguredListener {
   readonly name: string;
   readonly address: Address;
@@ -80,8 +80,8 @@ export function endpointOf(listener: ConfiguredListener, bound: Address, hostNam
 }
 
 /**
- * The listener on which peers reach this node's controller. If it is not configured, it uses the host of the first
- * listener and a free port. Later starts reuse that port (`rememberedPort`), because the peers know it.
+ * Returns the listener on which other nodes reach this node's controller. By default it uses the host of the first
+ * listener and a free port. Later starts reuse that port (`rememberedPort`), because the other nodes know it.
  */
 export function controllerListener(
   config: BrokerConfig,
@@ -92,7 +92,7 @@ export function controllerListener(
   const name = (config.get("controller.listener.names")[0] ?? "CONTROLLER").toUpperCase();
   const protocol = securityProtocolOf(config, name);
   const voter = quorumVoters(config).find(({ id }) => id === config.get("node.id"))?.endpoints[0];
-  // Other nodes connect to the address in the list of voters.
+  // Advertises this node's address from the list of voters, because other nodes connect to that address.
   const advertised = voter === undefined ? null : { host: voter.host, port: voter.port };
   const listen = config.get("controller.listen");
   if (listen !== null) {

@@ -22,9 +22,9 @@ const HTTP = "HTTP";
 
 export class NodeTls {
   readonly #options: NodeOptions;
-  /** Replaced once the node knows its id, and when configs change. */
+  /** The node's config. It is replaced by the dynamic config once the node knows its id. */
   #config: BrokerConfig;
-  /** By the name of the listener, in upper case. */
+  /** The TLS keys and certificates of each listener, keyed by its name in upper case. */
   readonly #kept = new Map<string, KeptTls>();
   #unfollow: () => void = () => {};
 
@@ -62,7 +62,10 @@ export class NodeTls {
     return { tls: () => ({ context: kept.context, clientAuth: this.#clientAuth(name) }) };
   }
 
-  /** A SASL listener requests a client certificate only if its own listener-prefixed config says so (KIP-684). */
+  /**
+   * Returns the listener's `ssl.client.auth` setting. A SASL_SSL listener uses only the listener-prefixed config, and
+   * ignores the broker-wide one (KIP-684).
+   */
   #clientAuth(listener: string): ClientAuth {
     return securityProtocolOf(this.#config, listener) === "SASL_SSL"
       ? ownListenerSetting(this.#config, "ssl.client.auth", { listener }) ?? "none"
@@ -77,7 +80,10 @@ export class NodeTls {
       : { side, onChange: (listener) => this.#kept.get(HTTP)!.onChange(listener) };
   }
 
-  /** Maps client certificates of a listener to principals; null when certificates do not authenticate. */
+  /**
+   * Returns the function that maps a client certificate to a principal, or null if this listener does not authenticate
+   * by certificate.
+   */
   namesOf(listener: string): NameCertificate | null {
     if (securityProtocolOf(this.#config, listener) !== "SSL") return null;
     const rules = new NameRules(listenerSetting(this.#config, "ssl.principal.mapping.rules", { listener }));
@@ -118,7 +124,9 @@ export class NodeTls {
     this.#kept.delete(name);
   }
 
-  /** `network`, with TLS if the inter-broker or the controller listener uses it. */
+  /**
+   * Returns the network for connections to `peers`. It is `network`, wrapped in TLS if the peers' listener uses TLS.
+   */
   towards(peers: "brokers" | "controllers", network: Network): Network {
     const name = peers === "brokers" ? interBrokerListener(this.#config) : this.#controllerListener();
     const kept = this.#kept.get(name);

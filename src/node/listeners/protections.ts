@@ -1,6 +1,6 @@
 /**
- * Detects mistakes in the configs that would leave a listener unprotected against the operator's intention. Such a
- * node does not start.
+ * Detects config mistakes that would leave a listener unprotected although the operator meant to secure it. The node
+ * then refuses to start.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";

@@ -1,6 +1,6 @@
 /**
- * The cluster's users from the metadata log. Their SCRAM keys verify all password logins: SCRAM, HTTP, and PLAIN if it
- * has no user list of its own.
+ * The cluster's users, from the metadata log. Their SCRAM credentials are used to verify all password logins: SCRAM,
+ * HTTP, and also PLAIN unless it has its own user list.
  */
 
 import { createHmac } from "node:crypto";
@@ -30,7 +30,10 @@ import type { ScramAccount } from "../../security/sasl/scram/scram_server.ts";
  * those threads too.
  */
 const MAX_AT_ONCE = 2;
-/** How many correct passwords are cached, so that not every HTTP request waits for its own check. */
+/**
+ * The maximum number of verified passwords that are cached. The cache avoids hashing the password for every HTTP
+ * request.
+ */
 const MAX_CACHED_PASSWORDS = 1_000;
 
 export class Accounts {
@@ -39,9 +42,11 @@ export class Accounts {
   readonly #secret: Uint8Array;
   readonly #right = new Set<string>();
   readonly #tokenSecret: () => string | null;
-  /** Cached by mechanism and token id, so that clients with the same token share one computation. */
+  /**
+   * The SCRAM credentials of delegation tokens, cached by mechanism and token id, so that each is computed only once.
+   */
   readonly #tokens = new Map<string, Promise<ScramCredential>>();
-  /** The last result of {@link findPeer}, and its key. */
+  /** The credential that {@link findPeer} computed last, with its cache key. */
   #peer: { readonly key: string; readonly credential: Promise<ScramCredential> } | null = null;
   readonly #salting = new LimitedRuns(MAX_AT_ONCE);
 
@@ -52,7 +57,7 @@ export class Accounts {
     this.#secret = random.bytes(32);
   }
 
-  /** The user `name`. For an unknown name it returns a deterministic fake user. */
+  /** Returns the account of the user `name`. For an unknown name, returns a deterministic fake account. */
   find(mechanism: ScramMechanism, name: string): ScramAccount {
     const principal = { type: "User", name };
     const credential = this.#image().scramCredentials.get(scramKey(name, mechanism.type));
@@ -64,9 +69,9 @@ export class Accounts {
   }
 
   /**
-   * Finds the user with which nodes log in to controllers. The password from this node's own configs is accepted too,
-   * to avoid a deadlock. Controllers get the newest users only from a leader, but they can elect a leader only after
-   * they have logged in to each other.
+   * Returns the account with which nodes log in to controllers. It also accepts the password from this node's own
+   * configs, to avoid a deadlock: controllers learn the current users only from a leader, but can elect one only after
+   * logging in to each other.
    */
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
     const account = this.find(mechanism, user);
@@ -79,7 +84,10 @@ export class Accounts {
     return { ...account, peer: await this.#peer.credential };
   }
 
-  /** The owner of a delegation token, whose password is the token's HMAC (KIP-48). */
+  /**
+   * Returns the account for a login with a delegation token. Its principal is the token's owner, and its password is
+   * the token's HMAC (KIP-48).
+   */
   async findToken(mechanism: ScramMechanism, tokenId: string, nowMs: number): Promise<ScramAccount> {
     const token = this.#image().delegationTokens.get(tokenId);
     const secret = this.#tokenSecret();
@@ -143,7 +151,10 @@ export class Accounts {
     return this.#salting.run(() => saltPassword(mechanism, password, salted));
   }
 
-  /** The cache key includes the stored key, so a password change invalidates the entry. */
+  /**
+   * Caches a verified password. `known` is a digest that includes the user's stored key, so a password change
+   * invalidates the entry.
+   */
   #remember(known: string): void {
     if (this.#right.size >= MAX_CACHED_PASSWORDS) this.#right.delete(this.#right.values().next().value!);
     this.#right.add(known);

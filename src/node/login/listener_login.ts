@@ -1,4 +1,4 @@
-/** The login of a listener's clients, from Kafka's `sasl.*` configs for that listener and each mechanism. */
+/** Builds the SASL authentication of a listener from Kafka's `sasl.*` configs for that listener and its mechanisms. */
 
 import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
 import { listenerSetting } from "../../config/listeners/listener_settings.ts";
@@ -18,7 +18,7 @@ import type { ListenerLogin } from "../../server/access/login_gate.ts";
 import { tokenCheck } from "./oauth_tokens.ts";
 import type { Accounts } from "./accounts.ts";
 
-/** The default mechanisms of a listener; Kafka's default is Kerberos. */
+/** The default SASL mechanisms of a listener. They differ from Kafka's default, which is Kerberos. */
 const DEFAULT_MECHANISMS: readonly SaslMechanism[] = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
 
 /** The services that verify credentials. */
@@ -31,8 +31,8 @@ export interface LoginTools {
 }
 
 /**
- * The login of the listener called `listener`; null when its protocol has none. Throws {@link UsageError} when the
- * configs cannot be used.
+ * Returns the SASL authentication of `listener`, or null if its protocol does not use SASL. Throws {@link UsageError}
+ * for invalid configs.
  */
 export function listenerLogin(
   config: BrokerConfig,
@@ -43,7 +43,10 @@ export function listenerLogin(
   return new CurrentLogin(config, listener, tools);
 }
 
-/** A login that follows its listener's configs while the node runs (KIP-226). Invalid configs are ignored. */
+/**
+ * The SASL authentication of a listener, rebuilt when its configs change at runtime (KIP-226). Invalid changes are
+ * ignored.
+ */
 class CurrentLogin implements ListenerLogin {
   readonly #make: () => ConfiguredLogin;
   readonly #config: BrokerConfig;
@@ -80,7 +83,10 @@ class CurrentLogin implements ListenerLogin {
     return this.#now.begin(mechanism);
   }
 
-  /** Every config change creates new maps, so they can be compared by identity. */
+  /**
+   * Returns the maps of dynamic configs. Every config change creates new maps, so comparing them by identity detects a
+   * change.
+   */
   #settings(): readonly Overrides[] {
     return [this.#config.overrides, this.#config.clusterDefaults];
   }
@@ -89,7 +95,8 @@ class CurrentLogin implements ListenerLogin {
     const [settings, before] = [this.#settings(), this.#made];
     if (settings.every((one, index) => one === before[index])) return this.#current;
     this.#made = settings;
-    // Keep the current login if possible: a new one would fetch the identity provider's keys again.
+    // Keeps the current login if no SASL config has changed, because a new login would fetch the identity provider's
+    // keys again.
     if (settings.every((one, index) => saslIn(one) === saslIn(before[index]!))) return this.#current;
     try {
       this.#current = this.#make();
@@ -102,7 +109,7 @@ class CurrentLogin implements ListenerLogin {
   }
 }
 
-/** The configs of logins as one string, for comparisons. */
+/** Serializes the SASL configs in `settings` to one string, for comparison. */
 function saslIn(settings: Overrides): string {
   return JSON.stringify([...settings].filter(([name]) => name.toLowerCase().includes("sasl.")).sort());
 }

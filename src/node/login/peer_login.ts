@@ -40,7 +40,10 @@ export function interBrokerListener(config: BrokerConfig): string {
   return isSaid ? protocol : listeners[0] ?? protocol;
 }
 
-/** The credentials of the first user in the configs; null if there is none, or if the file no longer exists. */
+/**
+ * Returns a login as the first of the cluster's initial users that has a password. Returns null if there is none, or if
+ * `cluster.first.users.file` no longer exists.
+ */
 function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin | null {
   const file = config.get("cluster.first.users.file");
   if (file !== null && !platform.disk.exists(file)) return null;
@@ -49,7 +52,7 @@ function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin |
   return passwordLogin(first.mechanism.name, { user: first.name, password: first.password! }, platform);
 }
 
-/** The config with the mechanism for a kind of listener. */
+/** The names of the configs that select the SASL mechanism between nodes. */
 type MechanismConfig = "sasl.mechanism.inter.broker.protocol" | "sasl.mechanism.controller.protocol";
 
 /**
@@ -85,8 +88,7 @@ function peerLogin(
       `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
   );
   if (!config.isSingleNode) throw error;
-  // A single node has no peers to log in to, so it may start without credentials. If other nodes join later, the login
-  // errors say what is missing.
+  // Defers the error until a login is attempted. A single node has no peers, so it may start without credentials.
   return {
     mechanism,
     begin: () => {

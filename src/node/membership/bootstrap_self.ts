@@ -1,6 +1,6 @@
 /**
- * Kafka's sample configs list the node itself as the controller to contact. If no other controller is listed, the node
- * must create its own cluster, as if it had been formatted with `kafka-storage format --standalone`.
+ * Removes this node from `controller.quorum.bootstrap.servers`, where Kafka's sample configs list it. If no other
+ * controller remains, the node creates its own cluster, as after `kafka-storage format --standalone`.
  */
 
 import { BrokerConfig } from "../../config/broker_config.ts";

@@ -19,7 +19,7 @@ export interface ClusterRecallOptions {
   readonly search: ClusterSearchOptions;
 }
 
-/** Asks all nodes in the metadata, and passes the current controllers to the quorum. */
+/** Queries the brokers in the local metadata for the current controllers, and passes those to the quorum. */
 export async function recallCluster(options: ClusterRecallOptions): Promise<void> {
   const { quorum, search } = options;
   try {

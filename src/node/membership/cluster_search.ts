@@ -26,8 +26,8 @@ export interface ClusterFacts {
   /** The address of the active controller; null while there is none. */
   readonly leader: Address | null;
   /**
-   * The id of the active controller, or -1. Only the active controller returns all these facts, so a node with this id
-   * is known to be running.
+   * The id of the active controller, or -1. That node is known to be running, because only the active controller can
+   * return the quorum's state.
    */
   readonly leaderId: number;
   /** Every known node id in use. */
@@ -38,16 +38,16 @@ export interface ClusterFacts {
 export interface ClusterSearchOptions extends ClientConnectionOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The name of the config that lists the members. Default: cluster.join. */
+  /** The name of the config that lists the nodes to contact, for error messages. Default: `cluster.join`. */
   readonly setting?: string;
-  /** How to connect to contacted nodes that are brokers. Default: as for controllers. */
+  /** The network and login to use if a contacted node is a broker. By default, the same as for controllers. */
   readonly brokers?: PeerAccess;
 }
 
-/** The network and login for one kind of nodes. */
+/** The network and login for connections to either brokers or controllers. */
 export interface PeerAccess {
   readonly network: Network;
-  /** Null when they require no authentication. */
+  /** The login; null if those nodes require no authentication. */
   readonly login: ClientLogin | null;
 }
 
@@ -56,7 +56,10 @@ const MAX_BACKOFF_MS = 1_000;
 /** How often the waiting message is repeated during startup, in milliseconds. */
 const REPEAT_MS = 5_000;
 
-/** Logs why startup is waiting. Logs at once, whenever the reason changes, and again every few seconds. */
+/**
+ * Returns a function that logs why startup is waiting. It logs a new reason at once, and repeats an unchanged reason
+ * only every few seconds.
+ */
 export function waitingLog(
   { clock, logger }: Pick<ClusterSearchOptions, "clock" | "logger">,
   message: string,
@@ -161,7 +164,9 @@ async function openAny(member: Address, options: ClusterSearchOptions): Promise<
   throw failure;
 }
 
-/** Errors after which the other kind of access would fail, too. */
+/**
+ * Network errors that mean that the node is unreachable. Trying again with other TLS or login settings would fail too.
+ */
 const isNobodyThere: ReadonlySet<string> = new Set(["refused", "unresolved", "timeout"]);
 
 function checkError(what: string, code: number): void {

@@ -21,7 +21,7 @@ import { type NodeNotes, readNotes } from "../../data_dir/node_notes.ts";
 import { createHash } from "node:crypto";
 import type { Uuid } from "../../core/ids.ts";
 
-/** The node's place in its cluster, before its listeners are open. */
+/** What a node knows about its cluster and its roles before it opens its listeners. */
 export interface Membership {
   /** The `meta.properties` of the data directory; null on the first start. */
   readonly existing: MetaProperties | null;
@@ -42,7 +42,10 @@ const FIRST_JOIN_TIMEOUT_MS = 30_000;
 /** If the cluster has this many voters, a new node without configured roles becomes only a broker. */
 const MAX_AUTOMATIC_VOTERS = 5;
 
-/** Finds the node's place. Throws `UsageError` when its directory belongs to another node or cluster. */
+/**
+ * Determines the node's cluster, roles and controllers. Throws `UsageError` if its directory belongs to another node or
+ * cluster.
+ */
 export async function findMembership(
   config: BrokerConfig,
   directory: string,
@@ -50,7 +53,8 @@ export async function findMembership(
 ): Promise<Membership> {
   const existing = readMetaProperties(search, directory);
   const written = readNotes(search.disk, directory);
-  // If no id is stored, the first start failed before the node became a member. Its saved controllers are then ignored.
+  // Ignores the saved controllers if there is no `meta.properties`, because the first start then failed before the node
+  // joined.
   const notes = existing === null ? { ...written, controllers: [] } : written;
   const setting = memberSetting(config, existing);
   const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
@@ -78,8 +82,8 @@ export async function findMembership(
 }
 
 /**
- * Selects the config that lists nodes of the cluster. An unformatted directory has no cluster id, so the node also gets
- * that id from the listed controllers.
+ * Returns the name of the config that lists the nodes to contact. It is `controller.quorum.bootstrap.servers` if the
+ * cluster id must be learned from those controllers, and `cluster.join` otherwise.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   const isToldApart = existing !== null || config.get("cluster.id") !== null ||
@@ -87,7 +91,10 @@ function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   return isToldApart ? "cluster.join" : "controller.quorum.bootstrap.servers";
 }
 
-/** A first start must reach the cluster; later starts can use their metadata log. */
+/**
+ * Contacts `members` to find the cluster. A first start waits for a response and fails without one. A later start tries
+ * once and then returns null, because it can use its metadata log.
+ */
 async function lookFor(
   members: readonly Address[],
   existing: MetaProperties | null,
@@ -196,14 +203,15 @@ function hasJoined({ joining, notes }: Membership): boolean {
   return joining !== null || notes.controllers.length > 0;
 }
 
-/** The notes to store for the next start. */
+/** Returns the controller port and addresses to save for the next start. */
 export function notesOf(membership: Membership, controllerPort: number): NodeNotes {
-  // A node that created its cluster finds the others in its metadata log, and ignores a later --join.
+  // Saves controller addresses only for a node that joined a cluster. The node that created the cluster finds the
+  // others in its metadata log, and ignores a later --join.
   const controllers = hasJoined(membership) ? membership.controllers : [];
   return { ...membership.notes, controllerPort, controllers };
 }
 
-/** The config with the node's id, roles and controllers filled in, for all its parts. */
+/** Returns `config` with the node's id, roles and controllers filled in. All components of the node use this config. */
 export function settledConfig(
   config: BrokerConfig,
   nodeId: number,
@@ -229,8 +237,8 @@ export function settledConfig(
 }
 
 /**
- * The cluster id derived from a configured list of controllers; undefined if there is no list. These nodes start at the
- * same time and cannot query each other, so each computes the id from the list.
+ * Derives the cluster id from `controller.quorum.voters`; undefined if that is not set. The voters start at the same
+ * time and cannot ask each other, so each computes the same id from the list.
  */
 export function clusterIdOfVoters(config: BrokerConfig): Uuid | undefined {
   const voters = [...config.get("controller.quorum.voters")].sort().join();

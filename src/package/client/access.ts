@@ -1,4 +1,6 @@
-/** Turns the options of `connect` into Kafka's client configs, and connects with them as the commands do. */
+/**
+ * Converts the options of `connect` to Kafka client configs, and sets up TLS and login with the same code as the CLI.
+ */
 
 import type { ConnectOptions } from "./index.d.cts";
 import type { ConnectionOptions } from "../../cli/shared/connection/connect.ts";
@@ -39,11 +41,14 @@ const TLS_CONFIGS = {
 
 export interface ClientAccess {
   readonly cluster: ClusterOptions;
-  /** The options in the form of a command's flags, for the code that finds schemas. */
+  /** The connection options in the form of CLI flags, which the schema lookup code expects. */
   readonly flags: ConnectionOptions & { readonly registry: string | undefined };
 }
 
-/** Throws {@link UsageError}, which contains no secret. */
+/**
+ * Validates the options of `connect`, and builds the connection settings from them. Throws {@link UsageError}; its
+ * message never contains a secret.
+ */
 export async function clientAccess(
   brokers: string | readonly string[],
   options: ConnectOptions,
@@ -136,7 +141,10 @@ async function checkUsed(configs: ReadonlyMap<string, string>): Promise<void> {
   }
 }
 
-/** Reports warnings without repeating the last one. An error of the listener must not stop the client. */
+/**
+ * Creates a logger that passes warnings to `onWarning` and skips immediate repeats. An exception in `onWarning` is
+ * caught, so that it cannot stop the client.
+ */
 function warningLogger(onWarning: ConnectOptions["onWarning"]): Logger {
   const print = (text: string) =>
     void currentProcess().then(({ stderr }) =>

@@ -1,4 +1,7 @@
-/** `admin` of a client: runs an operation of src/admin by its name. The operations are loaded at the first call. */
+/**
+ * Implements `client.admin`, which runs the operations of src/admin by name. The operations are loaded at the first
+ * call.
+ */
 
 import type { Admin, CallOptions } from "./index.d.cts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -8,7 +11,7 @@ import { UsageError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { checkOptions, orAborted, SIGNAL } from "./calls.ts";
 
-/** The codes of failures that an operation finds itself. */
+/** The Kafka error code for each kind of failure that an admin operation detects itself, without a broker's error. */
 const CODES = {
   invalid: ErrorCode.INVALID_REQUEST,
   forbidden: ErrorCode.POLICY_VIOLATION,
@@ -16,7 +19,10 @@ const CODES = {
   conflict: ErrorCode.INVALID_REQUEST,
 } as const;
 
-/** `call` runs each operation as a public call of the client. */
+/**
+ * Creates the `admin` object. Each operation runs inside `call`, which rejects it on a closed client and converts
+ * errors.
+ */
 export function adminOf(cluster: Cluster, call: (run: () => Promise<unknown>) => Promise<unknown>): Admin {
   const method = (name: string) => (input: unknown = {}, options: CallOptions = {}) =>
     call(() => {

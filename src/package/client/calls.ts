@@ -56,7 +56,7 @@ export function onAbort(signal: Signal | undefined, listener: () => void): () =>
   return () => signal?.removeEventListener("abort", listener);
 }
 
-/** The result of `run`, or the signal's reason as soon as it is aborted. */
+/** Returns the result of `run`. Rejects with the signal's reason as soon as `signal` is aborted. */
 export function orAborted<T>(signal: Signal | undefined, run: () => Promise<T>): Promise<T> {
   if (signal === undefined) return run();
   return new Promise((resolve, reject) => {
@@ -87,7 +87,7 @@ export function throwPublic(error: unknown): never {
   throw code === null ? error : new KafkaError(code, error);
 }
 
-/** The public error of a list of records of which some have failed; `cause` is the failure of the first one. */
+/** Builds the error for a `send` of several records in which some failed. `cause` is the first failure. */
 export function partlySent(cause: Error, sent: readonly (Sent | null)[]): Error {
   const error = new KafkaError(codeOf(cause) ?? ErrorCode.UNKNOWN_SERVER_ERROR, cause);
   const failed = sent.filter((one) => one === null).length;

@@ -89,7 +89,8 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
       return throwPublic(error);
     }
   };
-  // The last jobs of a worker may still send while the client is closing.
+  // Runs an asynchronous call, and rejects it only once the client is fully closed. A worker's last jobs may still send
+  // while the client is closing.
   const later = async <T>(run: () => Promise<T>): Promise<T> => await now(run, isClosed).catch(throwPublic);
 
   async function closeAll(): Promise<void> {
@@ -107,7 +108,7 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
     consume: (topics, given = {}) => now(() => new RecordConsumer(topics, given, readers)),
     work: (topic, given, handle) => now(() => startWorker(topic, given, { ...readers, handle })),
     transaction: (id, run, given = {}) => later(() => transactions.run(id, run, given)),
-    // An operation may have added partitions.
+    // Expires the cached partition counts afterwards, because an admin operation may add partitions.
     admin: adminOf(adminCluster, (run) => later(run).finally(() => partitions.expire())),
     close,
     [Symbol.asyncDispose]: close,
@@ -154,7 +155,7 @@ function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: Wor
   const close = () =>
     closeOwner(member, () => {
       member.stop();
-      // `done` reports the failure.
+      // Ignores the error here, because the worker's `done` promise reports it.
       return ended.catch(() => {});
     });
   const worker: Worker = { done: ended.catch(throwPublic), close, [Symbol.asyncDispose]: close };
@@ -170,7 +171,10 @@ interface JobRunner<V, K> {
   handle(job: Job<V, K>): unknown;
 }
 
-/** Rejects if the schema registry fails. Otherwise every job would fail and use up its delivery attempts. */
+/**
+ * Decodes one record, runs the handler, and returns the outcome. If the schema registry fails, rejects instead of
+ * failing the job; otherwise every job would use up its delivery attempts.
+ */
 async function runJob<V, K>(
   delivery: Delivery,
   { serdes, timers, timeoutMs, handle }: JobRunner<V, K>,

@@ -1,4 +1,7 @@
-/** `consume` of a client: the records of a group member, or of all partitions, for a `for await` loop. */
+/**
+ * Implements `client.consume`: an async iterator over records. It reads as a group member, or from all partitions if
+ * there is no group.
+ */
 
 import type { ConsumeOptions, Consumer, ReceivedRecord } from "./index.d.cts";
 import { featureLevel } from "../../client/admin/features.ts";
@@ -39,7 +42,10 @@ const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
   value: ANY,
   signal: SIGNAL,
 };
-/** How often a slow loop commits and handles rebalances while it processes the records of one fetch. */
+/**
+ * How often the consumer commits and handles rebalances while a slow `for await` loop processes the records of one
+ * fetch.
+ */
 const KEEP_UP_MS = 250;
 
 interface ConsumerParts {
@@ -54,7 +60,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
   readonly #options: ConsumeOptions<V, K>;
   readonly #parts: ConsumerParts;
   readonly #serdes: Serdes;
-  /** A separate client, because fetches block. */
+  /** The consumer's own connections. A waiting fetch would block other requests on a shared connection. */
   readonly #cluster: Cluster;
   #reader: GroupConsumer | TopicsReader | null = null;
   /** The batch of the current record, and the offset after that record. */
@@ -87,8 +93,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const { clock } = this.#cluster.options;
     const { signal } = this.#options;
     let isInBody = false;
-    // If the loop body is running, it finishes its record before the consumer closes, so that the last commit includes
-    // that record.
+    // On abort, closes the consumer at once only if the loop body is not running. Otherwise the body finishes its
+    // record first, so that the last commit includes that record.
     const stopListening = onAbort(signal, () => void (isInBody || this.close()));
     try {
       const reader = await this.#open();
@@ -128,7 +134,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     }
   }
 
-  /** For `Transaction.commitOffsets`. */
+  /** Returns the processed offsets and the group membership, which `Transaction.commitOffsets` needs. */
   progress(): ReturnType<GroupConsumer["progress"]> {
     if (this.#options.autoCommit === false) return this.#member("commitOffsets").progress();
     throw new UsageError(
@@ -164,7 +170,7 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     this.#fetched = null;
   }
 
-  /** Null when the consumer was closed meanwhile. */
+  /** Creates the reader for the group or the topics. Returns null if the consumer was closed meanwhile. */
   async #open(): Promise<GroupConsumer | TopicsReader | null> {
     const [cluster, topics] = [this.#cluster, this.#topics];
     const { group: groupId, from = "start", autoCommit = true, isolation = "read_committed" } = this.#options;

@@ -1,4 +1,4 @@
-/** Converts keys, values and headers between programs and Kafka, with the serdes of stream programs. */
+/** Serializes and deserializes keys, values and headers for the client. It uses the same serdes as stream programs. */
 
 import type { Format, Formats, ReceivedRecord } from "./index.d.cts";
 import { Cluster } from "../../client/cluster.ts";
@@ -32,13 +32,16 @@ const defaultSerdes: Readonly<Record<RecordPart, AnySerde>> = {
   value: { serialize: plainSerde.serialize, deserialize: guessedValue },
 };
 
-/** As `textOf`, but faster for texts that do not repeat. */
+/** Decodes UTF-8, or returns null for invalid bytes. It is faster than `textOf` for texts that do not repeat. */
 function utf8Of(bytes: Uint8Array): string | null {
   const text = textOfBytes(bytes);
   return text.includes("\uFFFD") ? textOf(bytes) : text;
 }
 
-/** Digits that would change when converted to a number, such as a long id, stay text; inside JSON they are a bigint. */
+/**
+ * Decodes a value as JSON if possible, otherwise as text, otherwise as bytes. A bare integer that is too large for a
+ * number stays text. Inside a JSON object or array it becomes a bigint.
+ */
 function guessedValue(bytes: Uint8Array): unknown {
   const text = utf8Of(bytes);
   if (text === null || !JSON_START.test(text)) return text ?? bytes.slice();
@@ -50,7 +53,7 @@ function guessedValue(bytes: Uint8Array): unknown {
   }
 }
 
-/** The serdes of one client, which keep the schemas that they have read. */
+/** The serdes of one client. They cache the schemas that they have fetched. */
 export class ClientFormats {
   readonly #registry: SchemaRegistry;
   readonly #withSchemas = new Map<string, AnySerde>();
@@ -69,7 +72,7 @@ export class ClientFormats {
     };
   }
 
-  /** Throws {@link UsageError} for an invalid format. */
+  /** Returns the serdes for the given key and value formats. Throws {@link UsageError} for an invalid format. */
   serdes({ key, value }: Formats<unknown, unknown>, use: "serialize" | "deserialize"): Serdes {
     return { keySerde: this.#serde("key", key, use), valueSerde: this.#serde("value", value, use) };
   }
@@ -86,7 +89,8 @@ export class ClientFormats {
     if (typeof serde[use] !== "function") {
       throw new UsageError(`the format of the ${part} has no function ${use}`);
     }
-    // Also compares the `serialize` function, because a program's own serde may have a `schema` field too.
+    // Returns the serde unchanged unless it is the built-in schema serde. Checking `schema` is not enough, because a
+    // user's serde may have that field too.
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema]);
     const known = this.#withSchemas.get(name) ??

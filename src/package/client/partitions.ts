@@ -5,7 +5,10 @@ import { messageOf } from "../../core/errors.ts";
 import { within } from "../../platform/time/within.ts";
 
 const MAX_AGE_MS = 10_000;
-/** A broker that does not respond delays records for other brokers by at most this time. */
+/**
+ * How long a send waits for a metadata refresh. This bounds the delay that an unresponsive broker causes for records to
+ * other brokers.
+ */
 const LOOKUP_WAIT_MS = 2_000;
 
 export class PartitionCounts {
@@ -17,12 +20,15 @@ export class PartitionCounts {
     this.#cluster = cluster;
   }
 
-  /** Looks the topic up again if its metadata is old or lacks `partition`; otherwise undefined. Never rejects. */
+  /**
+   * Refreshes the topic's metadata if it is old or lacks `partition`. Returns undefined if no refresh is needed. Never
+   * rejects.
+   */
   refresh(topic: string, partition: number): Promise<unknown> | undefined {
     const { clock, timers, logger } = this.#cluster.options;
     const nowMs = clock.monotonicMs();
     const lookedUpMs = this.#lookedUpMs.get(topic);
-    // The producer does the first lookup.
+    // On the first use of a topic, only records the time, because the producer fetches the metadata itself.
     if (lookedUpMs === undefined) return void this.#lookedUpMs.set(topic, nowMs);
     const isMissing = partition > 0 && this.#cluster.known(topic)?.partitions[partition] === undefined;
     if (!isMissing && nowMs - lookedUpMs < MAX_AGE_MS) return undefined;
@@ -32,7 +38,7 @@ export class PartitionCounts {
     return within(timers, LOOKUP_WAIT_MS, lookup);
   }
 
-  /** Makes the next record of each topic wait for a lookup. */
+  /** Expires the cached partition counts, so that the next send to each topic refreshes its metadata first. */
   expire(): void {
     for (const topic of this.#lookedUpMs.keys()) this.#lookedUpMs.set(topic, -Infinity);
   }

@@ -1,11 +1,17 @@
-/** Detects a `close` that a job calls, which must not wait for that job. */
+/**
+ * Detects when a job calls `close` on its own worker or client. That call must not wait for the job, or it would
+ * deadlock.
+ */
 
 import { AsyncLocalStorage } from "node:async_hooks";
 
-/** The worker and the client that wait for the calling job; empty after its end. */
+/**
+ * For the currently running job: the worker and client whose `close` would wait for it. The set is emptied when the job
+ * ends.
+ */
 const owners = new AsyncLocalStorage<Set<object>>();
 
-/** Runs a job that `waiting` wait for when they close. */
+/** Runs a job, and records that the objects in `waiting` wait for it when they close. */
 export async function runAsJobOf<T>(waiting: readonly object[], run: () => Promise<T>): Promise<T> {
   const own = new Set(waiting);
   try {

@@ -1,4 +1,7 @@
-/** `send` of a client and of a transaction: checks and encodes records, and passes them to a producer in order. */
+/**
+ * Implements `send` for clients and transactions. Validates and encodes records, and passes them to a producer in
+ * order.
+ */
 
 import type { RecordToSend, SendOptions, Sent } from "./index.d.cts";
 import type { ProducerOptions, ProducerRecord, RecordCallback } from "../../client/producer/options.ts";
@@ -25,7 +28,10 @@ import {
 import type { ClientFormats } from "./formats.ts";
 import type { PartitionCounts } from "./partitions.ts";
 
-/** Records of one turn of the event loop share a batch. The brokers decide how large a record may be. */
+/**
+ * The producer options. Records sent in the same iteration of the event loop share a batch. The size limit is high, so
+ * that the brokers' limit decides.
+ */
 export const PRODUCER_OPTIONS = {
   isShared: true,
   lingerMs: 0,
@@ -50,7 +56,7 @@ export class RecordSender {
   readonly #formats: ClientFormats;
   readonly #clock: Clock;
   readonly #partitions: PartitionCounts;
-  /** By topic, the last call whose records the producer does not have yet. */
+  /** For each topic, the latest `send` call that has not yet passed its records to the producer. */
   readonly #waiting = new Map<string, Promise<void>>();
 
   constructor(
@@ -76,7 +82,7 @@ export class RecordSender {
     return isList ? sent : sent[0]!;
   }
 
-  /** Resolves when the producer has all records of the calls so far. */
+  /** Resolves when all `send` calls so far have passed their records to the producer. */
   async settled(): Promise<void> {
     await Promise.all(this.#waiting.values());
   }
@@ -122,7 +128,10 @@ export class RecordSender {
     return this.#partitions.refresh(topic, highest)?.then(pass) ?? pass();
   }
 
-  /** Returns a promise when the producer must look up the topic or has no room. */
+  /**
+   * Passes the records from index `from` on to the producer. Returns a promise if the producer must first wait for
+   * metadata or buffer space.
+   */
   #pass(
     topic: string,
     records: readonly ProducerRecord[],
@@ -151,7 +160,7 @@ export class RecordSender {
       timestamp,
     };
     if (delay === undefined) return encoded;
-    // A delay with jitter is not a whole number.
+    // Rounds a numeric delay up, because callers that add jitter pass fractions.
     const delayMs = msOf(typeof delay === "number" ? Math.ceil(delay) : delay, "send: delay");
     return dueAt(encoded, this.#clock.wallMs() + delayMs);
   }

@@ -1,4 +1,6 @@
-/** `transaction` of a client: one transactional producer per id, each with one transaction at a time. */
+/**
+ * Implements `client.transaction`. There is one producer per transactional id, and each runs one transaction at a time.
+ */
 
 import type { CallOptions, Transaction } from "./index.d.cts";
 import { featureLevel } from "../../client/admin/features.ts";
@@ -81,8 +83,8 @@ export class Transactions {
   }
 
   /**
-   * Begins a transaction. The returned `end` rejects further calls, and resolves with the results of all calls,
-   * including those that nobody awaited.
+   * Begins a transaction. Calling the returned `end` makes further calls on the transaction fail. It resolves with the
+   * results of all earlier calls, even those that nobody awaited.
    */
   #begin(id: string, producer: TransactionalProducer) {
     producer.begin();
@@ -96,7 +98,8 @@ export class Transactions {
     const track = <R>(call: () => Promise<R>): Promise<R> => {
       if (ended !== null) return Promise.reject(new TypeError(`transaction "${id}" has ended`));
       const result = call().catch(throwPublic);
-      // The transaction reports the error, too.
+      // Prevents an unhandled rejection if the caller does not await this call. The transaction itself reports the
+      // error.
       result.catch(() => {});
       calls.push(result);
       return result;
@@ -115,7 +118,10 @@ export class Transactions {
     return { transaction, end: () => ended ??= Promise.allSettled(calls).finally(() => sender.settled()) };
   }
 
-  /** If the abort fails, the transaction is ended by its timeout or by the next producer with this id. */
+  /**
+   * Aborts the transaction. If the abort fails, the transaction is ended later by its timeout or by the next producer
+   * with this id.
+   */
   async #abort(id: string, producer: TransactionalProducer): Promise<void> {
     try {
       await producer.abort();

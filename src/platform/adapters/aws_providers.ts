@@ -5,7 +5,9 @@ import type { AwsProviders, ContainerEndpoint, ProfileFiles } from "../aws.ts";
 
 const TOKEN_SERVICE_MS = 10_000;
 const CONTAINER_MS = 2_000;
-/** Outside of EC2 the address may not answer at all. */
+/**
+ * The timeout for the EC2 instance metadata service. It is short, because outside EC2 that address may never respond.
+ */
 const INSTANCE_MS = 1_000;
 const RETRIES = 2;
 
@@ -57,7 +59,10 @@ export const awsProviders: AwsProviders = {
   },
 };
 
-/** An empty string keeps a provider from using its default file. */
+/**
+ * Returns the file options for a credential provider. A missing path becomes "", so that the provider does not fall
+ * back to its default file.
+ */
 function fileOptions({ credentialsFile, configFile }: ProfileFiles) {
   return { filepath: credentialsFile ?? "", configFilepath: configFile ?? "", ignoreCache: true };
 }
@@ -71,12 +76,15 @@ function containerOptions({ url, token }: ContainerEndpoint) {
   };
 }
 
-/** Passes on a config that the providers take only from the environment. */
+/** Sets an environment variable, for settings that the credential providers read only from the environment. */
 function setVariable(name: string, value: string | null): void {
   if (value !== null) process.env[name] = value;
 }
 
-/** Unlike the providers' default, `fetch` follows HTTPS_PROXY, as the requests to the bucket do. */
+/**
+ * Returns a request handler based on `fetch`. Unlike the providers' default handler, it honours HTTPS_PROXY, as the
+ * requests to the bucket do.
+ */
 async function requestHandler() {
   const { FetchHttpHandler } = await import("@smithy/fetch-http-handler");
   return new FetchHttpHandler({ requestTimeout: TOKEN_SERVICE_MS });

@@ -3,7 +3,10 @@
 import type { Platform } from "../platform.ts";
 import type { Process } from "../process.ts";
 
-/** Only the adapter of this runtime is loaded: the others may not even load here. */
+/**
+ * Returns the platform of the current runtime. Only that runtime's adapter is imported, because the others may fail to
+ * load.
+ */
 export async function currentPlatform(): Promise<Platform> {
   if ("Deno" in globalThis) {
     const { denoPlatform } = await import("./deno/deno.ts");
@@ -17,7 +20,7 @@ export async function currentPlatform(): Promise<Platform> {
   return nodePlatform();
 }
 
-/** Like {@link currentPlatform}, for the process. */
+/** Returns the `Process` implementation of the current runtime. */
 export async function currentProcess(): Promise<Process> {
   if ("Deno" in globalThis) {
     const { denoProcess } = await import("./deno/deno_process.ts");

@@ -1,4 +1,4 @@
-/** Calls functions of the C library that the runtimes do not offer, through the foreign functions of Bun and Deno. */
+/** Calls functions of the C library that the runtimes have no API for. It uses the FFI of Bun and Deno. */
 
 import process from "node:process";
 import { denoOpenLibrary } from "./deno/deno_libc.ts";
@@ -9,13 +9,13 @@ export interface Signature {
   readonly returns: string;
 }
 
-/** Loads functions of a library by their names; throws when it lacks one. */
+/** Loads functions from a native library by name. Throws if the library lacks one of them. */
 export type OpenLibrary = <Calls>(
   library: string,
   symbols: Readonly<Record<keyof Calls, Signature>>,
 ) => { readonly symbols: Calls };
 
-/** Opens libraries in this runtime; undefined when unsupported or not permitted. */
+/** Returns this runtime's function for loading native libraries; undefined if FFI is unsupported or not permitted. */
 function openLibrary(): OpenLibrary | undefined {
   // Handles Deno first, because looking up a builtin module there costs tens of milliseconds.
   if ("Deno" in globalThis) return denoOpenLibrary();
@@ -30,7 +30,10 @@ const C_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   darwin: ["libSystem.B.dylib"],
 };
 
-/** Loads some functions; null on other systems and runtimes, and where the library lacks one of them. */
+/**
+ * Loads the functions in `signatures` from the C library. Returns null if the system or runtime does not support that,
+ * or if a function is missing.
+ */
 export function loadLibc<Calls>(signatures: Readonly<Record<keyof Calls, Signature>>): Calls | null {
   const libraries = C_LIBRARIES[process.platform];
   const open = libraries === undefined ? undefined : openLibrary();
@@ -38,7 +41,7 @@ export function loadLibc<Calls>(signatures: Readonly<Record<keyof Calls, Signatu
     try {
       return open<Calls>?.(library, signatures).symbols ?? null;
     } catch {
-      // Not this C library: try the next.
+      // This library name failed to load, so the next one is tried.
     }
   }
   return null;

@@ -37,7 +37,7 @@ const TCP_CORK = 3;
 const TCP_CONGESTION = 13;
 const PAGE_BYTES = 4096;
 
-/** Loaded on first use, because not every node needs them. */
+/** The loaded system calls. They are loaded on first use, because not every node needs them. */
 let loaded: { readonly calls: Calls | null } | null = null;
 
 function available(): Calls | null {
@@ -47,7 +47,10 @@ function available(): Calls | null {
 
 const position = new BigInt64Array(1);
 const cacheRange = new BigUint64Array(2);
-/** Pages in the cache, dirty, being written back, evicted, recently evicted. */
+/**
+ * The result buffer of cachestat(2). Its five counts are the pages that are cached, dirty, under writeback, evicted,
+ * and recently evicted.
+ */
 const cacheCounts = new BigUint64Array(5);
 
 /** Whether a whole range of a file is in the page cache; false if the system does not report that. */
@@ -92,7 +95,7 @@ export function receive(socket: number, target: Uint8Array): number {
 const corked = new Int32Array([1]);
 const uncorked = new Int32Array([0]);
 
-/** A corked socket sends only full segments; uncorking sends the rest. */
+/** Sets or clears TCP_CORK. A corked socket sends only full segments; uncorking sends the rest. */
 export function cork(socket: number, on: boolean): void {
   available()?.setsockopt(socket, IPPROTO_TCP, TCP_CORK, on ? corked : uncorked, 4);
 }

@@ -7,7 +7,10 @@ import * as fs from "node:fs";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
-/** The module of the command `sluice`; null when this is a bundle that was started as that command. */
+/**
+ * Returns the path of the `sluice` command's entry module. Returns null if this code is a bundle that was itself
+ * started as that command.
+ */
 export function programEntry(): string | null {
   const ofPackage = (globalThis as Record<symbol, string | undefined>)[Symbol.for("sluice.command")];
   if (ofPackage !== undefined) return ofPackage;

@@ -1,7 +1,7 @@
 /**
- * Databases in SQLite. SQLite has checksums only for its write-ahead log, so a separate seal file holds the checksum of
- * the main file. The main file changes only when the log is folded into it (a checkpoint). It is verified before each
- * fold and on opening. A crash during a fold invalidates the seal, and the caller then rebuilds the database.
+ * Databases in SQLite. SQLite has checksums only for its write-ahead log, so a separate `.seal` file holds the checksum
+ * of the main file. The main file changes only in a WAL checkpoint, and is verified before each checkpoint and on
+ * opening. A crash during a checkpoint invalidates the checksum, and the caller then rebuilds the database.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -14,12 +14,12 @@ import { messageOf } from "../../core/errors.ts";
 import { type Database, DatabaseError, type OpenDatabase, type Table } from "../database.ts";
 
 const PAGE_CACHE_KIB = 2_048;
-/** The write-ahead log is folded into the main file when it exceeds both this size and a quarter of the main file. */
+/** A WAL checkpoint runs when the write-ahead log exceeds both this size and a quarter of the main file. */
 const FOLD_BYTES = 16_777_216;
 const READ_BYTES = 1_048_576;
 const CHECKSUM_BYTES = 4;
 
-/** Null where the runtime has no SQLite. */
+/** Returns the function that opens a database, or null if the runtime has no SQLite. */
 export async function sqliteDatabases(): Promise<OpenDatabase | null> {
   // The name is computed so that bundlers and older runtimes do not try to resolve it.
   const name = ["node", "sqlite"].join(":");
@@ -75,7 +75,8 @@ class SqliteDatabase implements Database {
           `pragma wal_autocheckpoint = 0; pragma cache_size = -${PAGE_CACHE_KIB}`,
       );
       if (isNew) await this.#seal(0);
-      // Each commit records which version of the main file it applies to.
+      // Checks that the write-ahead log belongs to this main file. Each commit stores the main file's checksum in
+      // `user_version`.
       if (![sealedVersion, this.#checksum].includes(this.#version())) {
         throw this.#damage("its write-ahead log belongs to another file");
       }
@@ -127,8 +128,8 @@ class SqliteDatabase implements Database {
     await this.#folding;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
     if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
-      // Opens a transaction first. The cache may spill to disk during the wait, and those writes must not be committed
-      // on their own.
+      // Begins the next transaction before the asynchronous checkpoint. The cache may spill to disk meanwhile, and
+      // those writes must not be committed on their own.
       this.#run(() => this.#sqlite!.exec("begin"));
       this.#folding = this.#fold().catch((error) => void this.#fail(error));
       await this.#folding;
@@ -157,12 +158,16 @@ class SqliteDatabase implements Database {
       throw this.#errorOf(error);
     } finally {
       sqlite?.close();
-      // Removes a failed database. Closing it has folded the log, so its seal is no longer valid.
+      // Removes a failed database. Closing it has checkpointed the write-ahead log, so the saved checksum no longer
+      // matches.
       if (!isKept) rmSync(this.#directory, { recursive: true, force: true });
     }
   }
 
-  /** Folds the log into the main file, unless there have been writes since the commit. */
+  /**
+   * Checkpoints the write-ahead log into the main file, and saves the new checksum. Does nothing if there were writes
+   * since the commit.
+   */
   async #fold(): Promise<void> {
     const sqlite = this.#sqlite!;
     const changes = () => sqlite.prepare("select total_changes() as n").get()!["n"];
@@ -177,7 +182,7 @@ class SqliteDatabase implements Database {
     return Number(sqlite.prepare("pragma user_version").get()!["user_version"]);
   }
 
-  /** Verifies the main file, and returns its `user_version`. */
+  /** Verifies the main file against the checksum in the `.seal` file, and returns the `user_version` saved there. */
   async #readSeal(): Promise<number> {
     const path = `${this.#path}.seal`;
     const seal = /^(-?\d+) (-?\d+)\n$/.exec(sizeOf(path) > 0 ? readFileSync(path, "latin1") : "");
@@ -196,7 +201,10 @@ class SqliteDatabase implements Database {
     writeFileSync(`${this.#path}.seal`, `${this.#checksum} ${version}\n`);
   }
 
-  /** The value of a row without its checksum. The checksum detects corruption while the database is open. */
+  /**
+   * Verifies a row's checksum, and returns its value without the checksum. This detects corruption while the database
+   * is open.
+   */
   #checked(key: Uint8Array, stored: unknown): Uint8Array {
     if (stored instanceof Uint8Array && stored.length >= CHECKSUM_BYTES) {
       const value = stored.subarray(CHECKSUM_BYTES);
@@ -206,7 +214,10 @@ class SqliteDatabase implements Database {
     throw this.#damage("checksum mismatch in a row");
   }
 
-  /** After one failure all operations fail, because SQLite may have rolled back the writes since the last commit. */
+  /**
+   * Runs a database operation. After one failure, all later operations fail too, because SQLite may have rolled back
+   * the writes since the last commit.
+   */
   #run<T>(operation: () => T): T {
     if (this.#failure !== null) throw this.#failure;
     try {
@@ -240,7 +251,7 @@ const NO_BYTES = new Uint8Array(0);
  */
 const storedKey = (key: Uint8Array) => key.length === 0 ? "" : key;
 
-/** FNV-1a: rows are short, and a native call would cost more than the loop. */
+/** Computes the FNV-1a hash of a row in JavaScript. Rows are short, so a native call would cost more than the loop. */
 function rowChecksum(key: Uint8Array, value: Uint8Array): number {
   let hash = 0x811c9dc5 | 0;
   for (let index = 0; index < key.length; index++) hash = Math.imul(hash ^ key[index]!, 0x01000193);
@@ -248,7 +259,7 @@ function rowChecksum(key: Uint8Array, value: Uint8Array): number {
   return hash;
 }
 
-/** SQLite copies bound values, so short rows share one buffer. */
+/** A buffer that is reused for all short rows. That is safe, because SQLite copies bound values. */
 const shortRow = new Uint8Array(4_096);
 
 function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {

@@ -1,12 +1,12 @@
-/** Randomness over the globals that every runtime shares. */
+/** Random numbers, using only the global APIs that every runtime has. */
 
 import { assert } from "../../core/assert.ts";
 import type { Random } from "../platform.ts";
 
-/** `crypto.getRandomValues` refuses more than this at once. */
+/** The maximum number of bytes that `crypto.getRandomValues` accepts in one call. */
 const MAX_BYTES_PER_CALL = 65536;
 
-/** The runtime's randomness; the bytes are fit for ids and secrets. */
+/** The runtime's random source. Its `bytes` are cryptographically secure, and so suitable for ids and secrets. */
 export const systemRandom: Random = {
   next: () => Math.random(),
 

@@ -1,4 +1,4 @@
-/** Clock and timers over the globals that every runtime shares. */
+/** The clock and timers, using only the global APIs that every runtime has. */
 
 import { Turns } from "../../core/work/turns.ts";
 import type { Clock, Timer, Timers } from "../platform.ts";
@@ -30,7 +30,9 @@ class SystemTimer implements Timer {
     this.#handle = setTimeout(() => this.#onTimeout(), wholeMs);
   }
 
-  /** Runtimes round: a timeout can come up to a millisecond early by the monotonic clock. */
+  /**
+   * Sets the timer again if it fired early. Runtimes round delays, so a timeout can come up to a millisecond too soon.
+   */
   #onTimeout(): void {
     const leftMs = this.#dueMs - performance.now();
     if (leftMs > 0) this.#arm(leftMs);
@@ -44,14 +46,17 @@ class SystemTimer implements Timer {
 
 const nextTurn = (task: () => void) => void setImmediate(task);
 
-/** Bun and Node poll the network in every turn. */
+/**
+ * Bun and Node poll the network in every iteration of the event loop, so waiting for a poll just means waiting for the
+ * next iteration.
+ */
 const turnQueue = new TurnQueue({ nextTurn, afterNetwork: nextTurn, nowMs: () => performance.now() });
 
 /** The runtime's timers. */
 export const systemTimers: Timers = {
   after: (delayMs, task) => new SystemTimer(delayMs, task),
   sleep: (delayMs) => new Promise((resolve) => new SystemTimer(delayMs, resolve)),
-  // Short work skips the queue, because the network is polled before the next turn anyway.
+  // Short work skips the queue, because the network is polled before the next iteration of the event loop anyway.
   yield: (isShort) => isShort === true ? new Promise(nextTurn) : turnQueue.next(),
   turns: new Turns(nextTurn),
 };

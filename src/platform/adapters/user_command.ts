@@ -8,22 +8,25 @@ import { hasProcessGroups } from "./process/child_signals.ts";
 
 export interface CommandOptions {
   readonly input: Uint8Array;
-  /** All its variables. */
+  /** The complete environment of the command. */
   readonly environment: Readonly<Record<string, string>>;
   /** Receives the command's standard error. The command's standard output is shared with this process. */
   onStderr(bytes: Uint8Array): void;
 }
 
 export interface RunningCommand {
-  /** Resolves with its exit code, or the name of the signal that ended it. Rejects when it cannot be started. */
+  /**
+   * Resolves with the command's exit code, or with the name of the signal that ended it. Rejects if the command cannot
+   * be started.
+   */
   readonly ended: Promise<number | string>;
   /** Sends a signal to the command, and also to its children if the system has process groups. */
   signal(signal: "SIGTERM" | "SIGKILL"): void;
 }
 
-/** How long to wait for the end of standard error, which a process in the background may keep open. */
+/** How long to wait for standard error to close after the command has exited. A background process may keep it open. */
 const STDERR_WAIT_MS = 200;
-/** Linux reads this much of a `#!` line. */
+/** The maximum number of bytes that Linux reads from a `#!` line. */
 const SHEBANG_BYTES = 256;
 
 /** Starts the command in a process group of its own, so that Ctrl-C does not interrupt it. */
@@ -44,7 +47,7 @@ export function startCommand([program, ...args]: readonly string[], options: Com
     });
   });
   child.stderr?.on("data", options.onStderr);
-  // A command need not read its input.
+  // Ignores write errors, because the command may exit without reading its input.
   child.stdin?.on("error", () => {}).end(options.input);
   return {
     ended,
@@ -53,13 +56,16 @@ export function startCommand([program, ...args]: readonly string[], options: Com
         if (hasProcessGroups && child.pid !== undefined) process.kill(-child.pid, signal);
         else child.kill(signal);
       } catch {
-        // It has ended.
+        // The command has already exited.
       }
     },
   };
 }
 
-/** Why a path, or a name in PATH, cannot be started; null if no reason is known. Windows has rules of its own. */
+/**
+ * Returns why `program` (a path, or a name in PATH) cannot be started, or null if no reason is known. Nothing is
+ * checked on Windows, which has different rules.
+ */
 export function whyNotRunnable(program: string): string | null {
   if (process.platform === "win32") return null;
   const path = findExecutable(program);
@@ -70,7 +76,7 @@ export function whyNotRunnable(program: string): string | null {
   return `its interpreter ${JSON.stringify(missing)} is not an executable file${hint}`;
 }
 
-/** The program in the `#!` line of a script, and the one that it starts if it is `env`. */
+/** Returns the interpreter in a script's `#!` line. If that is `env`, also returns the program that `env` starts. */
 function interpretersOf(path: string): string[] {
   const start = new Uint8Array(SHEBANG_BYTES);
   try {

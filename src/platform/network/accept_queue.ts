@@ -9,7 +9,7 @@ export class AcceptQueue {
   readonly #accepts = new Deque<(connection: Connection | null) => void>();
   #closed = false;
 
-  /** Connections that nobody has accepted yet. */
+  /** The number of connections that are not accepted yet. */
   get size(): number {
     return this.#waiting.size;
   }
@@ -29,7 +29,7 @@ export class AcceptQueue {
     return new Promise((resolve) => this.#accepts.pushLast(resolve));
   }
 
-  /** Closes waiting connections and ends waiting calls. */
+  /** Closes the waiting connections, and resolves pending `accept` calls with null. */
   close(): void {
     this.#closed = true;
     for (const accept of this.#accepts) accept(null);

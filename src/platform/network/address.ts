@@ -49,7 +49,7 @@ export function isLoopback(host: string): boolean {
 
 const KAFKA_PORT = 9092;
 
-/** Addresses separated by commas; a port that is left out is Kafka's. */
+/** Parses a comma-separated list of addresses. A missing port defaults to Kafka's 9092. */
 export function parseAddresses(text: string): readonly Address[] {
   const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");
   if (parts.length === 0) throw new UsageError(`invalid broker list "${text}"; expected HOST:PORT,...`);

@@ -5,7 +5,10 @@ import type { Address } from "./network.ts";
 export interface DatagramSocket {
   /** The real address, with the assigned port instead of 0. */
   readonly address: Address;
-  /** Sends `bytes` as one datagram; they may be reused at once. One that cannot be sent is lost without an error. */
+  /**
+   * Sends `bytes` as one datagram. The buffer may be reused at once. A datagram that cannot be sent is dropped without
+   * an error.
+   */
   send(bytes: Uint8Array, to: Address): void;
   /** Stops receiving. */
   close(): void;

@@ -3,7 +3,7 @@
 import type { HeldBytes } from "../../core/bytes/bytes.ts";
 import type { FileRange } from "./network.ts";
 
-/** Bytes in memory, which must not change. */
+/** A reference to bytes in memory. They must not change while they are held. */
 export interface HeldMemory extends HeldBytes {
   readonly bytes: Uint8Array;
 }
@@ -13,5 +13,5 @@ export interface HeldFile extends HeldBytes {
   readonly range: FileRange;
 }
 
-/** The kinds of references. */
+/** A reference to bytes in memory or in a file. */
 export type Held = HeldMemory | HeldFile;

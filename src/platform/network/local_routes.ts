@@ -1,6 +1,6 @@
 /**
- * Direct routes between the processes of one machine. An advertised address may work only from outside, as behind a
- * mapped port or a load balancer, so these processes connect to each other's listen addresses.
+ * Direct routes between the processes of one machine. An advertised address may work only from outside, for example
+ * behind a mapped port or a load balancer. So these processes connect to each other's bound addresses instead.
  */
 
 import { isSameAddress } from "./address.ts";
@@ -11,11 +11,11 @@ import type { Platform } from "../platform.ts";
 export interface LocalRoute {
   /** The address in the cluster's metadata. */
   readonly advertised: Address;
-  /** Where that listener is reached on this machine. */
+  /** The address at which the same listener is reached from this machine. */
   readonly local: Address;
 }
 
-/** The route to a listener that is bound to `bound`. */
+/** Returns the route from a listener's advertised address to `bound`, the address that it is bound to. */
 export function localRoute({ host, port }: Address, bound: Address): LocalRoute {
   const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
   return {
@@ -25,9 +25,9 @@ export function localRoute({ host, port }: Address, bound: Address): LocalRoute 
 }
 
 /**
- * Wraps a platform so that its connections and datagrams use the current `routes`. On such a route, a certificate may
- * have any name that the machine advertises. The reason is that a controller advertises the machine's host name by
- * default, and certificates rarely contain that name.
+ * Wraps a platform so that its connections and datagrams follow the current `routes`. On a local route, the TLS
+ * certificate may be for any name that this machine advertises. That is needed because a controller advertises the
+ * machine's host name by default, which certificates rarely contain.
  */
 export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
   const localOf = (address: Address) =>

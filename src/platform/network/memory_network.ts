@@ -68,7 +68,7 @@ class MemoryListener implements Listener {
     this.#onClose = onClose;
   }
 
-  /** Takes a new connection; false when too many wait. */
+  /** Queues a new connection. Returns false if the backlog is full. */
   offer(connection: Connection): boolean {
     if (this.#queue.size >= BACKLOG) return false;
     this.#queue.offer(connection);
@@ -87,7 +87,7 @@ class MemoryListener implements Listener {
   }
 }
 
-/** Listeners and connections that live in this process and never leave it. Hosts are only names. */
+/** An in-process network. Listeners are identified by port only; the host is just a label. */
 export class MemoryNetwork implements Network {
   readonly #listeners = new Map<number, MemoryListener>();
   #nextPort = FIRST_EPHEMERAL_PORT;

@@ -9,7 +9,7 @@ export class Pipe {
   #from = 0;
   #held = 0;
   #state: "open" | "ended" | "broken" = "open";
-  /** Called at the next change; at most one reader and one writer wait. */
+  /** Callbacks that wake the waiting reader and the waiting writer when the pipe's state changes. */
   #wakeReader: (() => void) | null = null;
   #wakeWriter: (() => void) | null = null;
 

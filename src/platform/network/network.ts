@@ -55,9 +55,9 @@ export interface Connection {
    */
   read(target: Uint8Array): Promise<number>;
   /**
-   * Only on some networks: passes each received chunk to `take` in the turn in which it arrives. `take` then owns the
-   * chunk. Resolves with true once `take` has returned false, and with false at the end of the stream. This avoids the
-   * copy and the promise of {@link read}. Both methods may be used on one connection.
+   * Optional: passes each received chunk to `take` as soon as it arrives, which avoids the copy and the promise of
+   * {@link read}. `take` then owns the chunk. Resolves with true once `take` has returned false, and with false at the
+   * end of the stream. It may be mixed with `read` on one connection.
    */
   takeChunks?(take: (chunk: Uint8Array<ArrayBuffer>) => boolean): Promise<boolean>;
   /**
@@ -65,7 +65,7 @@ export interface Connection {
    * does not signal the end of the stream. Either no data is available yet, or {@link read} will report the reason.
    */
   readNow?(target: Uint8Array): number;
-  /** Writes all of `bytes`; resolves when they are with the operating system and `bytes` may be reused. */
+  /** Writes all of `bytes`. Resolves when the operating system has accepted them, after which `bytes` may be reused. */
   write(bytes: Uint8Array): Promise<void>;
   /**
    * Only on some networks: writes as many of the first `length` bytes as the system accepts without waiting, and
@@ -82,7 +82,10 @@ export interface Connection {
    * from memory.
    */
   readonly copiesFiles?: true;
-  /** Ends this direction: the peer reads the remaining bytes and then 0. Reading continues. */
+  /**
+   * Shuts down the writing side. The peer reads the remaining bytes and then the end of the stream. This side can still
+   * read.
+   */
   closeWrite(): Promise<void>;
   /** Ends both directions at once. A pending read then returns 0 or fails with "closed". */
   close(): void;

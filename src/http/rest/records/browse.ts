@@ -1,4 +1,7 @@
-/** `GET /topics/{topic}/records`: runs one step of a search, and returns the continuation for the next step. */
+/**
+ * `GET /topics/{topic}/records`: searches part of a topic, and returns a continuation token with which the next request
+ * continues the search.
+ */
 
 import { positionOr, timeParameter, topicName } from "../../../admin/fields.ts";
 import { type ScanRange, SEARCH_ORDERS, searchRanges, SearchStep } from "../../../admin/records/search.ts";
@@ -116,12 +119,12 @@ export const browseRoute = route({
 const offsetsIn = (ranges: readonly ScanRange[]) =>
   sum(ranges.map(({ next, end }) => Math.max(0, end - next)));
 
-/** `PARTITION-NEXT-END`, separated by commas. */
+/** Encodes the unread offset ranges as a continuation token: `PARTITION-NEXT-END` entries, separated by commas. */
 export function continuationOf(ranges: readonly ScanRange[]): string {
   return ranges.map(({ partition, next, end }) => `${partition}-${next}-${end}`).join(",");
 }
 
-/** The reverse of {@link continuationOf}. Throws a {@link Problem} for invalid text. */
+/** Parses a token made by {@link continuationOf}. Throws a {@link Problem} for invalid text. */
 export function rangesOf(text: string): ScanRange[] {
   return text.split(",").map((part) => {
     const match = /^(\d{1,9})-(\d{1,15})-(\d{1,15})$/.exec(part);

@@ -1,4 +1,7 @@
-/** `GET /topics/{topic}/partitions/{partition}/consume`: some records of one partition, optionally waiting for them. */
+/**
+ * `GET /topics/{topic}/partitions/{partition}/consume`: reads records of one partition, and can wait for new records
+ * (long polling).
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { fetchOnce } from "../../../client/consumer/fetch_once.ts";
@@ -39,7 +42,7 @@ const readAs = (what: string) =>
     }),
   );
 
-/** The parameters that say how records are shown. */
+/** The query parameters that select the output format of records. */
 export const viewParams = { format: valueFormat, keyAs: readAs("keys"), valueAs: readAs("values") };
 
 export const isolationParam = withDefault(
@@ -109,7 +112,7 @@ export const consumeRoute = route({
   },
 });
 
-/** The offset where reading begins. Throws `BrokerError` for an offset that does not exist. */
+/** Resolves `position` to the offset where reading begins. Throws `BrokerError` if that offset is out of range. */
 export async function startingPoint(
   cluster: Cluster,
   place: TopicPartition,
@@ -126,7 +129,7 @@ export async function startingPoint(
   );
 }
 
-/** The available records, up to the limit. */
+/** Fetches the records that already exist, up to the limit. */
 async function take(
   rest: RestContext,
   place: TopicPartition,
@@ -137,8 +140,8 @@ async function take(
   let bytes = 0;
   const isFull = () => taken.records.length >= wish.limit || bytes >= MAX_ANSWER_BYTES || wish.view.isFull;
   while (taken.nextOffset < endOffset && !isFull()) {
-    // Yields first. The broker may be this node, and then all work since the request arrived would run in one event
-    // loop turn.
+    // Yields to the event loop before each fetch. If the broker is this node, the whole request would otherwise run
+    // without a pause.
     await rest.http.timers.yield();
     const { sizeBytes, isEmpty } = await takeOnce(rest.reading, place, taken, { ...wish, maxWaitMs: 0 });
     if (isEmpty) break;
@@ -148,7 +151,7 @@ async function take(
   return taken;
 }
 
-/** Waits for a first record. */
+/** Waits until at least one record arrives or the timeout expires. */
 function wait(
   rest: RestContext,
   place: TopicPartition,

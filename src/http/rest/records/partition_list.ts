@@ -1,11 +1,11 @@
-/** A list of partitions in a query. */
+/** Parses the query parameter that selects partitions. */
 
 import { InvalidValue, type Schema } from "../../../admin/schema.ts";
 
 const MAX_PARTITIONS = 1_000;
 const LIST = /^\d{1,9}(-\d{1,9})?(,\d{1,9}(-\d{1,9})?)*$/;
 
-/** `0`, `0,3` or `0-5,7`. */
+/** Parses a list of partitions such as `0`, `0,3` or `0-5,7`. */
 export function parsePartitions(text: string): readonly number[] {
   const refuse = () =>
     new InvalidValue(`"${text}" is not a list of partitions; expected one such as 0, 0,3 or 0-5,7`);

@@ -13,13 +13,13 @@ import { readValue } from "../serve.ts";
 import { type NewRecord, newRecord, recordOf } from "./record_json.ts";
 import { type Destination, schemaChoice, type Write, writerFor } from "./write/schema_writer.ts";
 
-/** The name of this work in metrics. */
+/** The label under which metrics report the time spent on parsing records. */
 const WORK = "reading records";
 
 /** A record with its creation time. */
 export type SentRecord = ProducerRecord & { readonly timestamp: Long };
 
-/** Many records to produce. */
+/** The schema of a request body with several records to produce. */
 export const newRecords = named(
   "NewRecords",
   struct({
@@ -32,7 +32,7 @@ export const newRecords = named(
 /** Records without a schema are written unchanged. */
 const AS_SENT: Write = (record) => record;
 
-/** The records of a JSON body: a single bare record, or an object with `records`. */
+/** Reads the records of a JSON body. The body is either one record or an object with the field `records`. */
 export function recordsOf(
   body: unknown,
   to: Destination,
@@ -59,15 +59,15 @@ export function recordsOf(
 }
 
 /**
- * Rejects records for the programs topic. Programs run with the permissions of their sender, but this node writes HTTP
- * records as its own principal.
+ * Rejects writes to the topic that stores stream programs. A program runs with the permissions of the principal that
+ * wrote it, and this node writes HTTP records under its own principal.
  */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;
   throw new Problem(403, `topic "${topic}" cannot be written over HTTP; use "sluice stream deploy"`);
 }
 
-/** Converts errors to a {@link Problem}. */
+/** Calls `make`, and converts an `InvalidValue` that it throws to a {@link Problem}. */
 function checked<T>(make: () => T): T {
   return readValue({ json: {}, read: make }, undefined);
 }
@@ -80,7 +80,7 @@ function sent(write: Write, given: NewRecord, nowMs: number, index: number): Sen
   }
 }
 
-/** The records of a text with one record per line (NDJSON). */
+/** Parses a text with one JSON record per line (NDJSON). */
 export async function recordsOfLines(text: string, to: Destination): Promise<SentRecord[]> {
   refusePrograms(to);
   const { http } = to.rest;
@@ -102,11 +102,11 @@ export async function recordsOfLines(text: string, to: Destination): Promise<Sen
 
 interface Line {
   readonly text: string;
-  /** The record's position in the body, starting at 1. */
+  /** The line number in the body, starting at 1. */
   readonly number: number;
 }
 
-/** Adds the line number to a {@link Problem}. */
+/** Calls `read`. If it throws a {@link Problem}, adds the line number to the message. */
 function inLine<T>({ number }: Line, read: () => T): T {
   try {
     return read();

@@ -33,8 +33,8 @@ const bytesNote =
   "A string stands for its UTF-8 bytes, null for none, any other JSON value for its JSON text.";
 
 /**
- * Marks fields that only responses contain. Requests accept them, so that a record that was read can be sent again
- * unchanged.
+ * The description of fields that are meaningful only in responses. Requests accept these fields, so that a client can
+ * read a record and send it again unchanged.
  */
 const READ_ONLY = "Part of records that were read; not used.";
 
@@ -89,7 +89,7 @@ export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
 
 const NO_HEADERS: NonNullable<ProducerRecord["headers"]> = [];
 
-/** A record ready to send. Throws `InvalidValue` when its fields conflict. */
+/** Converts a JSON record to a record for the producer. Throws `InvalidValue` if its fields conflict. */
 export function recordOf(given: ReadyRecord, nowMs: number): ProducerRecord & { readonly timestamp: Long } {
   const { partition, headers } = given;
   return {
@@ -132,7 +132,7 @@ const problem = (what: string) =>
     }),
   );
 
-/** A record that was stored. */
+/** The schema of a record in a response. */
 export const storedRecord = named(
   "Record",
   struct({
@@ -163,8 +163,8 @@ export const storedRecord = named(
 export type RecordJson = Infer<typeof storedRecord>;
 
 /**
- * Converts a record, without its decoded parts, for `jsonPieceSteps`. Long keys and values are kept as views, not
- * copied.
+ * Converts a record to the JSON value that `jsonPieceSteps` serializes. The fields decoded with a schema are not
+ * included. Long keys and values are not copied.
  */
 export function recordJson(record: FetchedRecord, place: TopicPartition, format: ValueFormat): RecordJson {
   const { offset, timestamp, key, value, headers } = record;

@@ -1,6 +1,6 @@
 /**
- * Converts records into the format that one request specifies. Records are decoded with their schemas if the sender may
- * describe the schemas' subjects.
+ * Converts records to the output format of one request. A record is decoded with its schema only if the sender has the
+ * Describe permission for a subject of that schema.
  */
 
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
@@ -24,7 +24,7 @@ import type { Sender } from "../../sender.ts";
 import type { ValueFormat } from "./write/json_values.ts";
 import { type RecordJson, recordJson } from "./record_json.ts";
 
-/** How long records wait for their schemas, in milliseconds. */
+/** The timeout for looking up the schema of a record, in milliseconds. */
 const TIMEOUT_MS = 2_000;
 /**
  * The maximum length of the decoded records in one response, in characters. A few bytes can decode to very many
@@ -35,10 +35,10 @@ const MAX_DECODED_LENGTH = 4_194_304;
  * The maximum bytes of keys and values in one response. They may be much larger than their compressed size in the log.
  */
 const MAX_STORED_BYTES = 16_777_216;
-/** The largest JSON of one key or value. */
+/** The maximum size of one key or value after decoding to JSON, in bytes. */
 const MAX_JSON_BYTES = 16_777_216;
 
-/** Reads records with the schemas of the node's registry, or of the registry of a remote cluster. */
+/** Creates a record decoder that uses this node's schema registry, or the registry of a remote cluster. */
 export function readableRecords(http: ConsoleContext): ReadableRecords {
   const find: SchemaFinder["find"] = "schemas" in http ? http.schemas.find : async (name, { topic }) => {
     const registry = await http.registry();
@@ -57,7 +57,7 @@ export function readableRecords(http: ConsoleContext): ReadableRecords {
   });
 }
 
-/** How a request wants records shown. */
+/** The output format that a request has selected for records. */
 export interface ViewChoice {
   readonly format: ValueFormat;
   readonly keyAs?: PlainType | undefined;
@@ -78,12 +78,12 @@ export class RecordView {
     this.#options = options;
   }
 
-  /** Whether the decoded records have reached the limit, so that the rest must wait for the next response. */
+  /** Whether the response has reached a size limit. Remaining records must go into the next response. */
   get isFull(): boolean {
     return this.#decodedLength >= MAX_DECODED_LENGTH || this.#storedBytes >= MAX_STORED_BYTES;
   }
 
-  /** Starts another response. */
+  /** Resets the size counters for the next response. */
   restart(): void {
     this.#decodedLength = this.#storedBytes = 0;
   }
@@ -111,7 +111,7 @@ export class RecordView {
     });
   }
 
-  /** A record for `jsonPieceSteps`. */
+  /** Converts a record to the JSON value that `jsonPieceSteps` serializes, and counts its size. */
   jsonOf(record: ReadableRecord, place: TopicPartition): RecordJson {
     this.#storedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     return {
@@ -131,8 +131,8 @@ export class RecordView {
   }
 
   /**
-   * Describes the schema as a version of the topic's own subject. Falls back to another subject that the sender may
-   * see.
+   * Returns the type, id, subject and version of a schema. Prefers the topic's own subject, and falls back to another
+   * subject that the sender may see.
    */
   #schemaJson(found: FoundSchema, topic: string, part: RecordPart) {
     const versions = this.#versionsOf(found);

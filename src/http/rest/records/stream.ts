@@ -1,7 +1,7 @@
 /**
- * `GET /topics/{topic}/stream`: new records as server-sent events. A slow reader slows the fetching; the stream ends
- * when the reader disconnects. The last event of each fetched part has an id that holds the next offsets of all
- * partitions. Browsers send this id when they reconnect.
+ * `GET /topics/{topic}/stream`: sends new records as server-sent events, until the client disconnects. A slow client
+ * slows down the fetching. After each fetch, the last event has an id with the next offset of every partition. Browsers
+ * send this id when they reconnect.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -92,7 +92,10 @@ interface StartQuery {
   readonly isolation: Isolation;
 }
 
-/** The start offset for each partition. Throws `BrokerError` for unknown topics, partitions and offsets. */
+/**
+ * Returns the start offset of each partition. Throws `BrokerError` for an unknown topic or partition, or an offset out
+ * of range.
+ */
 async function startOffsets(
   cluster: Cluster,
   topic: string,
@@ -145,7 +148,7 @@ export interface StreamOptions {
   readonly onEnd: () => void;
 }
 
-/** One stream: from a fetcher to the reader, at the reader's pace. */
+/** Sends fetched records to one client as server-sent events, only as fast as the client reads. */
 export class RecordStream {
   readonly #rest: RestContext;
   readonly #cluster: Cluster;
@@ -155,9 +158,11 @@ export class RecordStream {
   #heartbeat: Timer | null = null;
   #controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>> | null = null;
   #ended = false;
-  /** Fetched records, some of which did not fit into the last events. */
+  /** A fetch result that is only partly sent, because its events reached the size limit. */
   #unsent: FetchedRecords | null = null;
-  /** The events that are being sent. Nothing may come between their chunks. */
+  /**
+   * The remaining chunks of the events being sent. No other output, such as a heartbeat, may come between these chunks.
+   */
   #chunks: Generator<Uint8Array<ArrayBuffer>, void> | null = null;
 
   constructor(rest: RestContext, cluster: Cluster, options: StreamOptions) {
@@ -179,7 +184,8 @@ export class RecordStream {
     return new ReadableStream<Uint8Array<ArrayBuffer>>({
       start: (controller) => {
         for (const [partition, offset] of offsets) this.#fetcher.add({ topic, partition }, offset);
-        // Shows the reader that the stream is open, before the first record.
+        // Sends an SSE comment at once, so that the client sees that the stream is open before the first record
+        // arrives.
         controller.enqueue(encodeUtf8(`: ${topic}\nid: ${idOfOffsets(offsets)}\n\n`));
         this.#controller = controller;
         this.#rest.onStop(this.#close);
@@ -196,7 +202,8 @@ export class RecordStream {
         const chunk = this.#chunks?.next().value;
         if (chunk !== undefined) {
           controller.enqueue(chunk);
-          // Yields after a full chunk. Otherwise a fast reader would block the thread for the whole of a large record.
+          // Yields to the event loop after a full chunk. Otherwise, with a fast client, sending a large record would
+          // block the thread until the end.
           return chunk.length < CHUNK_BYTES ? undefined : await this.#rest.http.timers.yield();
         }
         this.#chunks = null;
@@ -248,7 +255,7 @@ export class RecordStream {
     });
   }
 
-  /** Follows the partitions that were added to the topic meanwhile, from their beginning. */
+  /** Starts fetching newly added partitions of the topic, from offset 0. */
   async #addPartitions(): Promise<void> {
     const { topic, offsets } = this.#options;
     try {
@@ -264,7 +271,7 @@ export class RecordStream {
     }
   }
 
-  /** Ends the answer. */
+  /** Ends the HTTP response. */
   readonly #close = (): void => {
     if (this.#ended) return;
     this.#end();

@@ -31,7 +31,7 @@ const time = (description: string) =>
 export const queryStoreRoute = route({
   method: "GET",
   path: "/streams/{application}/stores/{store}",
-  // The handler checks the rights on the application's topic.
+  // No permissions are declared here, because the handler checks them on the application's query topic.
   needs: [],
   operationId: "queryStore",
   tag: "Streams",

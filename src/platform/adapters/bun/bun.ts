@@ -1,4 +1,4 @@
-/** The platform of Bun, which the executable also uses. */
+/** The platform adapter for Bun. The compiled executable uses it too. */
 
 import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";

@@ -17,7 +17,7 @@ export interface SocketData {
   connection: BunConnection | null;
 }
 
-/** The address of a connection that is already closed. */
+/** The placeholder address of a connection that is already closed. */
 const NOWHERE: Address = { host: "", port: 0 };
 
 function addressOf(host: string | undefined, port: number | undefined): Address {
@@ -32,11 +32,11 @@ export class BunConnection implements Connection {
   #unreadBytes = 0;
   #paused = false;
   #state: "open" | "ended" | "cut" | "closed" = "open";
-  /** Whether writing is over: this side has ended it, or the socket is closed. */
+  /** True if no more writes are possible, because this side has shut down writing or the socket is closed. */
   protected writeEnded = false;
   #shutDown = false;
   #failure: Error | null = null;
-  /** Receives data in the turn in which it arrives. */
+  /** If set, this callback gets each chunk as soon as it arrives, without buffering. */
   #receiver: ((chunk: Uint8Array<ArrayBuffer>) => boolean) | null = null;
   #wakeReader: (() => void) | null = null;
   #wakeWriter: (() => void) | null = null;
@@ -78,7 +78,7 @@ export class BunConnection implements Connection {
 
   onClose(error: Error | undefined): void {
     this.#failure ??= error ?? null;
-    // A close without an error after the peer's end is a normal end.
+    // Treats a close without an error as a normal end of the stream.
     if (this.#state === "open") this.#state = this.#failure === null ? "ended" : "cut";
     this.writeEnded = true;
     this.#wake();

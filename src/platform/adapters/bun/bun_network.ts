@@ -1,6 +1,6 @@
 /**
- * TCP and TLS over Bun's own sockets, which move more bytes than its node:net (DESIGN: 999 against 746 MB/s of 16 KiB
- * appends).
+ * TCP and TLS over Bun's own sockets, which are faster than its node:net: 999 MB/s against 746 MB/s for appends of 16
+ * KiB (see DESIGN).
  */
 
 import { isIP } from "node:net";
@@ -21,7 +21,9 @@ import { upgrade } from "./bun_tls_connection.ts";
 import { connectTimeoutError, networkError, systemError } from "../network/network_errors.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
 
-/** The data attached to a plaintext socket: its connection once it is open, and the callback for that moment. */
+/**
+ * The data attached to a plaintext socket: its connection once it is open, and a callback that is called when it opens.
+ */
 interface TcpData extends SocketData {
   readonly onOpen: (connection: BunTcpConnection) => void;
 }
@@ -80,7 +82,7 @@ class BunListener implements Listener {
   }
 }
 
-/** The machine's TCP through `bun`, the global `Bun`. */
+/** Returns the TCP network implementation for Bun. `bun` is the global `Bun` object. */
 export function bunNetwork(bun: BunSockets): Network {
   return {
     listen({ host: hostname, port }, { tls }: ListenOptions = {}) {
@@ -96,7 +98,7 @@ export function bunNetwork(bun: BunSockets): Network {
           : bun.listen({ ...place, data: null, socket: secureAccepts(tls, queue) });
         return new BunListener(listener, queue);
       } catch (error) {
-        // The only error without a code is a failed name resolution.
+        // Bun reports a failed name resolution as an error without a code. All its other errors have a code.
         const unresolved = (error as { code?: unknown }).code === undefined && isIP(hostname) === 0;
         throw networkError(
           "listen on",
@@ -124,7 +126,10 @@ function secureAccepts(tls: () => TlsServerSide, queue: AcceptQueue): BunSocketH
   });
 }
 
-/** Bun's connect takes no time limit: a connection that comes too late is closed. */
+/**
+ * Connects to `address`. Bun's connect has no timeout, so this uses its own timer and closes a connection that opens
+ * too late.
+ */
 function connect(bun: BunSockets, address: Address, { timeoutMs, tls }: ConnectOptions): Promise<Connection> {
   return new Promise((resolve, reject) => {
     let opened: Connection | null = null;

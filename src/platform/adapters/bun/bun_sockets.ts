@@ -23,7 +23,7 @@ export interface BunSocket<Data> {
   resume(): void;
   setNoDelay(enable: boolean): void;
   setKeepAlive(enable: boolean): void;
-  /** Switches to TLS, which uses a new socket object. The old socket then reports only its close. */
+  /** Switches to TLS, which uses a new socket object. The old socket object then emits only its close event. */
   upgradeTLS<Secure>(options: BunTlsOptions<Secure>): unknown;
 }
 
@@ -50,7 +50,10 @@ export interface BunTlsOptions<Data> {
 }
 
 export interface BunTlsHandler<Data> extends BunSocketHandler<Data> {
-  /** `isDone` is also true when the peer's certificate is not trusted; `error` then reports that. */
+  /**
+   * Called when the TLS handshake ends. `isDone` is true even if the peer's certificate is not trusted; `error` then
+   * gives the reason.
+   */
   handshake(socket: BunTlsSocket<Data>, isDone: boolean, error: Error | null): void;
 }
 
@@ -59,9 +62,9 @@ export interface BunSocketHandler<Data> {
   /** The type of the bytes passed to `data`. Bun's default is Node's Buffer, whose views are slower to create. */
   readonly binaryType: "uint8array";
   open(socket: BunSocket<Data>): void;
-  /** The handler may keep the bytes. Absent on a socket that only carries TLS. */
+  /** Called with received bytes, which the handler may keep. Omitted for the raw socket under a TLS connection. */
   data?(socket: BunSocket<Data>, bytes: Uint8Array<ArrayBuffer>): void;
-  /** There is room to write again. */
+  /** Called when the socket can accept more data after a partial write. */
   drain(socket: BunSocket<Data>): void;
   /** Called when the peer has closed its sending side. */
   end(socket: BunSocket<Data>): void;

@@ -1,4 +1,6 @@
-/** Reads and writes with system calls, bypassing Bun, which is only possible without TLS. */
+/**
+ * A plaintext connection that reads and writes with direct system calls, bypassing Bun. That is not possible with TLS.
+ */
 
 import { readSync } from "node:fs";
 import { assert } from "../../../core/assert.ts";
@@ -9,7 +11,10 @@ import { FsFile } from "../disk/fs_file.ts";
 import { cork, receive, sendBefore, sendFile, sendUnpaced } from "../linux_calls.ts";
 import { networkError, systemError } from "../network/network_errors.ts";
 
-/** How many bytes of a file are written from memory when the socket accepts none from the file. */
+/**
+ * When sendfile stops early, this many bytes are written through Bun instead. Bun reports free socket space only after
+ * one of its own writes was incomplete.
+ */
 const PROBE_BYTES = 16384;
 
 const probe = new Uint8Array(PROBE_BYTES);
@@ -19,12 +24,13 @@ const PAGE_BYTES = 4096;
 export class BunTcpConnection extends BunConnection {
   /** Whether the peer is on this machine. */
   #isLocal = false;
-  /** Whether the system may be pacing the data to this peer unnecessarily. */
+  /** True while TCP pacing may still be on for a local peer, where it only slows sending. */
   #isPaced = false;
 
   /**
-   * Pauses the socket until {@link take}. Bun accepts all pending connections, sometimes hundreds, in one turn of the
-   * event loop. Without the pause it would read all their data in the next turn, and delay other work.
+   * Pauses the socket until {@link take} is called. Bun accepts all pending connections, sometimes hundreds, in one
+   * iteration of the event loop. Without the pause, it would read all their data in the next iteration and delay other
+   * work.
    */
   wait(): void {
     this.socket.pause();
@@ -69,8 +75,9 @@ export class BunTcpConnection extends BunConnection {
   }
 
   /**
-   * Sends as much of a file as the socket accepts, starting `done` bytes into the range, and waits when the socket is
-   * full. Returns the number of bytes. Bun reports free space only after one of its own writes has failed.
+   * Sends as much of the file range as the socket accepts, skipping the first `done` bytes, and returns the number of
+   * bytes sent. If the socket is full, writes a little through Bun and waits: Bun reports free space only after one of
+   * its own writes was incomplete.
    */
   async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
     if (!range.isIntact()) throw this.#changed();
@@ -105,10 +112,12 @@ function readPart(
 }
 
 /**
- * Returns the bytes before a file, plus the file's first bytes up to the next page boundary; null if they cannot be
- * read. Linux sends at most 16 pages of a file at once. On loopback, these fill a TCP segment only if the first page is
- * complete. A smaller segment causes a 40 ms stall for a reader whose buffer holds two segments, as in Kafka's
- * consumers. The next segment does not fit, and the system delays the report that the first segment was read.
+ * Returns `before` followed by the range's first bytes up to the next page boundary, so that sendfile starts at a whole
+ * page. Returns null if they cannot be read.
+ *
+ * Linux sends at most 16 pages of a file at once. On loopback, they fill a TCP segment only if the first page is whole.
+ * A smaller segment stalls the reader for 40 ms if its buffer holds two segments, as in Kafka's consumers: the next
+ * segment does not fit, and the system delays its report that the first was read.
  */
 function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {
   const missing = Math.min((PAGE_BYTES - range.position % PAGE_BYTES) % PAGE_BYTES, range.byteLength);

@@ -1,4 +1,4 @@
-/** TLS over a socket of Bun. Bun keeps early writes until the handshake is complete. */
+/** TLS over a Bun socket. Bun buffers writes until the handshake is complete. */
 
 import { isIP } from "node:net";
 import type { Address } from "../../network/network.ts";
@@ -14,7 +14,8 @@ class BunTlsConnection extends BunConnection {
   constructor(socket: BunSocket<SocketData>) {
     super(socket);
     this.settle();
-    // Callers need not await this promise, because a failed handshake also fails the reads.
+    // Prevents an unhandled rejection. Callers need not await `secured`, because a failed handshake also fails the
+    // reads.
     this.secured.catch(() => {});
   }
 
@@ -24,7 +25,8 @@ class BunTlsConnection extends BunConnection {
 
   onHandshake(socket: BunTlsSocket<SocketData>, isDone: boolean, error: Error | null): void {
     const isOtherHost = (error as { code?: unknown } | null)?.code === "ERR_TLS_CERT_ALTNAME_INVALID";
-    // Bun always checks the host name itself.
+    // A host name mismatch does not fail the handshake here. Bun always reports it, but Sluice does its own host check
+    // later.
     if (!isDone && !isOtherHost) return this.#agreement.reject(handshakeError(this.remote, error));
     const peer = socket.getPeerCertificate()?.raw ?? null;
     this.#agreement.resolve({
@@ -70,7 +72,7 @@ export function upgrade(
   socket.upgradeTLS({
     isServer,
     tls: {
-      // Contexts come from the platform that this network belongs to.
+      // The cast is safe, because the TLS context was created by this same platform.
       secureContext: (context as SystemTlsContext).secure.context,
       requestCert: isServer ? side.clientAuth !== "none" : true,
       rejectUnauthorized: isServer && side.clientAuth === "required",

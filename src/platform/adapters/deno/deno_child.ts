@@ -5,7 +5,10 @@ import { readerOf } from "../process/child_output.ts";
 import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
 import { programEntry, runningExecutable } from "../program_entry.ts";
 
-/** After an upgrade has replaced the file, systems report a different path, which does not exist. */
+/**
+ * The path of the executable, read once at startup. After an upgrade has replaced the file, the system reports a path
+ * that does not exist.
+ */
 const EXECUTABLE = Deno.execPath();
 
 /** The command line that starts this program: the executable, or Deno with its main module. */

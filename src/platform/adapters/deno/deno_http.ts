@@ -1,6 +1,6 @@
 /**
- * Plain HTTP with Deno.serve. Our own server would take 1.8 times the processor time for a small REST produce on Deno.
- * So on Deno it serves only TLS; on the other runtimes it serves everything.
+ * Serves plain HTTP with Deno.serve. On Deno, Sluice's own HTTP server needs 1.8 times as much CPU for a small REST
+ * produce, so it is used there only for TLS. The other runtimes always use Sluice's own server.
  */
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";
@@ -20,12 +20,15 @@ class DenoHttpServer implements HttpServer {
     this.#server = server;
   }
 
-  /** Deno does not expose its connections. */
+  /** Closes nothing, because Deno does not expose its connections. */
   closeIdle(): boolean {
     return false;
   }
 
-  /** Open requests are not aborted, because Deno's abort signal fails once the server is shutting down. */
+  /**
+   * Stops the server, and waits at most `graceMs` for open requests. They are not aborted, because Deno's abort signal
+   * fails during shutdown.
+   */
   stop(graceMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = systemTimers.after(graceMs, resolve);
@@ -37,7 +40,7 @@ class DenoHttpServer implements HttpServer {
   }
 }
 
-/** Finds the sender of a request only when it is needed. */
+/** Request information that looks up the remote address lazily. */
 class DenoRequestInfo implements HttpRequestInfo {
   readonly #info: Deno.ServeHandlerInfo<Deno.NetAddr>;
 
@@ -51,7 +54,7 @@ class DenoRequestInfo implements HttpRequestInfo {
   }
 }
 
-/** HTTP as Deno serves it. */
+/** The HTTP implementation for Deno. */
 export const denoHttp: Http = {
   async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
     // Deno.serve supports neither client certificates nor reloading certificates, so TLS uses our own server.

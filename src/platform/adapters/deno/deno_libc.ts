@@ -1,4 +1,4 @@
-/** Deno's foreign functions, called like those of Bun: numbers in, numbers out. */
+/** Adapts Deno's FFI to the calling convention of Bun's FFI, in which arguments and results are plain numbers. */
 
 import type { OpenLibrary, Signature } from "../libc.ts";
 
@@ -7,7 +7,10 @@ const TYPES: Readonly<Record<string, string>> = { ptr: "buffer", i64_fast: "i64"
 
 const typeOf = (name: string) => (TYPES[name] ?? name) as Deno.NativeType;
 
-/** Undefined without the permission, which is not requested, because this only saves time. */
+/**
+ * Returns the function that loads a native library, or undefined without Deno's FFI permission. It does not prompt for
+ * the permission, because FFI is only an optimization.
+ */
 export function denoOpenLibrary(): OpenLibrary | undefined {
   if (Deno.permissions.querySync({ name: "ffi" }).state !== "granted") return undefined;
   return <Calls>(library: string, signatures: Readonly<Record<keyof Calls, Signature>>) => {
@@ -18,7 +21,7 @@ export function denoOpenLibrary(): OpenLibrary | undefined {
     const { symbols } = Deno.dlopen(library, Object.fromEntries(interfaces));
     const calls = names.map(([name, { returns }]) => {
       const call = symbols[name] as (...args: unknown[]) => unknown;
-      // Deno returns 64-bit results as a bigint, whatever their value.
+      // Converts 64-bit results to numbers, because Deno always returns them as a bigint.
       return [name, returns === "i64_fast" ? (...args: unknown[]) => Number(call(...args)) : call];
     });
     return { symbols: Object.fromEntries(calls) as Calls };

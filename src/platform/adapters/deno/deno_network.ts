@@ -88,7 +88,10 @@ class DenoListener implements Listener {
   readonly #tls: (() => TlsServerSide) | undefined;
   #closed = false;
 
-  /** Deno's own listener for TLS takes no client certificates. */
+  /**
+   * Wraps a TCP listener, and adds TLS itself if `tls` is given. Deno's own TLS listener does not support client
+   * certificates.
+   */
   constructor(listener: Deno.TcpListener, tls: (() => TlsServerSide) | undefined) {
     this.#listener = listener;
     this.#tls = tls;
@@ -117,7 +120,7 @@ class DenoListener implements Listener {
   }
 }
 
-/** The machine's TCP. */
+/** The TCP network implementation for Deno. */
 export const denoNetwork: Network = {
   listen(address, { tls } = {}) {
     try {

@@ -96,7 +96,7 @@ export function denoProcess(): Process {
     tellReady,
     writeOwnFile,
     exit: (code) => Deno.exit(code),
-    // Deno handles SIGHUP itself and exits, whatever setting the process inherited.
+    // Always false, because Deno exits on SIGHUP even if the process inherited the setting to ignore it.
     outlivesTerminal: false,
     onSignal(signal, handler) {
       Deno.addSignalListener(signal, handler);

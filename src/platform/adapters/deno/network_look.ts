@@ -1,18 +1,23 @@
 /**
- * Reports when Deno has polled the network. Deno polls when its event loop is idle, and otherwise only every 61 turns.
- * The loop is never idle during long work, or while other threads keep returning results, as when thousands of small
- * files are written. So this module spins through those turns, which takes half a millisecond. A timer would take four
- * times as long, and would not help while results keep arriving.
+ * Runs callbacks after Deno has polled the network. Deno polls when its event loop is idle, and otherwise only every 61
+ * iterations. The loop is never idle during long work, or while other threads keep returning results, as when thousands
+ * of small files are written.
+ *
+ * So this module spins through 61 iterations, which takes half a millisecond. A timer would take four times as long,
+ * and would not help while results keep arriving.
  */
 
-/** After this many turns Deno has certainly polled the network. */
+/** After this many iterations of the event loop, Deno has certainly polled the network. */
 const TURNS_PER_POLL = 61;
 
 export class NetworkLook {
   #waiting: (() => void)[] = [];
   #turnsLeft = 0;
 
-  /** Calls `task` after the next poll, in the order of the calls, each in its own turn. */
+  /**
+   * Calls `task` after the next network poll. Tasks run in the order of the calls, each in its own iteration of the
+   * event loop.
+   */
   readonly after = (task: () => void): void => {
     if (this.#waiting.push(task) > 1) return;
     this.#turnsLeft = TURNS_PER_POLL;

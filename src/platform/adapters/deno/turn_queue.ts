@@ -1,8 +1,9 @@
 /**
- * Schedules the steps of long work in request order, each in a later turn of the event loop. After some milliseconds of
- * work, the next step waits until the loop has polled the network, however many steps are queued. This is needed
- * because Deno polls only every 61 turns while each turn schedules another. Bun and Node poll in every turn, but they
- * run all scheduled steps in one turn.
+ * Schedules the steps of long work in request order, each in a later iteration of the event loop. After some
+ * milliseconds of work, the next step waits until the loop has polled the network.
+ *
+ * Without this, network I/O would starve. A busy Deno loop polls only every 61 iterations. Bun and Node poll in every
+ * iteration, but run all scheduled steps in one.
  */
 
 import { Deque } from "../../../core/collections/deque.ts";
@@ -10,9 +11,9 @@ import { Deque } from "../../../core/collections/deque.ts";
 /** The longest time between two polls of the network, in milliseconds. */
 const MAX_WORK_MS = 4;
 
-/** The runtime's functions. */
+/** The scheduling functions of the runtime. */
 export interface TurnQueueParts {
-  /** Calls a task in the next turn. */
+  /** Calls `task` in the next iteration of the event loop. */
   readonly nextTurn: (task: () => void) => void;
   /** Calls a task after the next poll of the network. */
   readonly afterNetwork: (task: () => void) => void;
@@ -23,18 +24,18 @@ export interface TurnQueueParts {
 export class TurnQueue {
   readonly #parts: TurnQueueParts;
   readonly #waiting = new Deque<() => void>();
-  /** Short steps, on which other requests wait. */
+  /** The queue of short steps. They run first, because other requests are waiting for them. */
   readonly #short = new Deque<() => void>();
-  /** The start time of the current series of turns that each ran a step; null if the last turn ran no step. */
+  /** When the current uninterrupted run of steps began; null if the last iteration of the event loop ran no step. */
   #startMs: number | null = null;
-  /** Whether the waiting steps wait for the network. */
+  /** True while all queued steps are paused until the next network poll. */
   #isResting = false;
 
   constructor(parts: TurnQueueParts) {
     this.#parts = parts;
   }
 
-  /** Resolves in a later turn; short steps go first. */
+  /** Resolves in a later iteration of the event loop. Short steps are resolved first. */
   next(isShort = false): Promise<void> {
     return new Promise((resolve) => {
       (isShort ? this.#short : this.#waiting).pushLast(resolve);
@@ -42,7 +43,10 @@ export class TurnQueue {
     });
   }
 
-  /** Called once for each waiting step, which runs before the next call. */
+  /**
+   * Resumes one waiting step, or postpones it until after a network poll if the work has run for too long. It is
+   * scheduled once for each waiting step.
+   */
   readonly #step = (): void => {
     const { nextTurn, afterNetwork, nowMs } = this.#parts;
     if (this.#startMs === null) {
@@ -56,13 +60,16 @@ export class TurnQueue {
     (this.#short.takeFirst() ?? this.#waiting.takeFirst())!();
   };
 
-  /** Called before the steps that waited for the network. */
+  /** Ends the pause after a network poll. It runs before the steps that were postponed. */
   readonly #endRest = (): void => {
     this.#isResting = false;
     this.#startMs = null;
   };
 
-  /** Called in every turn, before the steps that were requested in the last one. */
+  /**
+   * Resets the work timer when no step is waiting. It runs at the start of each iteration of the event loop while there
+   * are steps.
+   */
   readonly #watch = (): void => {
     if (this.#isResting) return;
     if (this.#waiting.size + this.#short.size === 0) this.#startMs = null;

@@ -30,7 +30,8 @@ export function diskError(action: string, path: string, cause: unknown): DiskErr
   if (cause instanceof DiskError) return cause;
   const { code, name } = Object(cause) as { code?: unknown; name?: unknown };
   const known = codeOf[String(code)] ?? codeOf[String(name)] ?? "io";
-  // node:fs repeats the call and the path at the end of its message.
+  // Strips the system call and the path from the message, because node:fs appends them and the result already names
+  // both.
   const reason = messageOf(cause).replace(/, \w+ '.*$/s, "");
   return new DiskError(known, path, `${action} ${path}: ${reason}`);
 }

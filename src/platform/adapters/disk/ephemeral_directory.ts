@@ -8,7 +8,10 @@ import { makeTemporaryDirectory } from "./temporary_directory.ts";
 
 const PREFIX = "sluice-ephemeral-";
 
-/** Creates an empty directory for the data of one broker, and removes those of killed processes. */
+/**
+ * Creates an empty temporary directory for one broker's data. Also removes such directories that killed processes have
+ * left.
+ */
 export function makeEphemeralDirectory(disk: Disk): string {
   const path = makeTemporaryDirectory(PREFIX);
   const parent = dirname(path);
@@ -20,8 +23,9 @@ export function makeEphemeralDirectory(disk: Disk): string {
 }
 
 /**
- * A broker writes its process id into the lock file once it has the lock, and empties the file when it stops. So an
- * empty file belongs to a starting broker, and an unlocked file with text belongs to a killed process.
+ * Removes a temporary directory if its broker was killed. A broker writes its process id into the lock file after
+ * locking, and empties the file when it stops. So a lock file that has text but is not locked belongs to a killed
+ * process.
  */
 function removeAbandoned(path: string, disk: Disk): void {
   try {

@@ -2,12 +2,12 @@
 
 import * as fs from "node:fs";
 
-/** Waits for a call that only succeeds or fails. */
+/** Wraps a callback-style call without a result in a promise. */
 export function settled(call: (done: (error: Error | null) => void) => void): Promise<void> {
   return new Promise((resolve, reject) => call((error) => error ? reject(error) : resolve()));
 }
 
-/** Waits for a call that has a result. */
+/** Wraps a callback-style call in a promise for its result. */
 export function resultOf<T>(call: (done: (error: Error | null, result: T) => void) => void): Promise<T> {
   return new Promise((resolve, reject) => call((error, result) => error ? reject(error) : resolve(result)));
 }

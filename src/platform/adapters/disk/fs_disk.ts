@@ -26,7 +26,8 @@ import { SpareFiles } from "./spare_files.ts";
 export type LockDirectory = (path: string) => DirectoryLock;
 
 /**
- * The soft limit of open files for this process; 0 if unknown. Both runtimes raise it as far as they can at startup.
+ * Returns this process's soft limit of open files, or 0 if unknown. Deno and Bun raise it as far as they can at
+ * startup.
  */
 function openFilesLimit(): number {
   try {
@@ -37,7 +38,7 @@ function openFilesLimit(): number {
   }
 }
 
-/** Linux has a new random id after each boot; other systems have none. */
+/** Returns Linux's boot id, which changes with each boot. Returns undefined on other systems. */
 function bootId(): string | undefined {
   try {
     return fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim() || undefined;
@@ -57,7 +58,9 @@ function isMade(path: string): boolean {
   }
 }
 
-/** Syncs whole file systems, with a separate process, because no runtime has a call for it. */
+/**
+ * Syncs the whole file systems that hold `paths`. It runs the `sync` command, because no runtime has an API for that.
+ */
 function syncFileSystems(paths: readonly string[]): Promise<void> {
   return settled((done) => execFile("sync", ["-f", ...paths], done));
 }
@@ -72,12 +75,12 @@ export class FsDisk implements Disk, FileTools {
   readonly bootId = bootId();
   readonly mount = new FsMount();
   readonly lockDirectory: LockDirectory;
-  /** Two concurrent writes would share `path.tmp`. */
+  /** Serializes the atomic writes of each path, because two concurrent writes would share `path.tmp`. */
   readonly #atomicWrites = new WritesInTurn();
 
   readonly isCached: IsCached | null;
   #together: SharedFlush | null = null;
-  /** The file systems that a shared sync covers. The metadata log may be on another one. */
+  /** The device ids of the file systems that a shared sync covers. The metadata log may be on a different device. */
   #sharedDevices: readonly number[] = [];
   readonly #unsynced: string[] = [];
   readonly #spare = new SpareFiles();
@@ -132,9 +135,9 @@ export class FsDisk implements Disk, FileTools {
   }
 
   /**
-   * All steps run in other threads, because each of them can block. rename(2) frees the blocks of the replaced file
-   * before it returns. That takes up to 25 ms if each block is reported to the device (mount option discard). Creating
-   * and closing a file sometimes wait for the journal.
+   * Writes a temporary file and renames it to `path`. All steps run in other threads, because each can block. rename(2)
+   * frees the replaced file's blocks before it returns, which takes up to 25 ms with the mount option `discard`.
+   * Creating and closing a file may wait for the journal.
    */
   async #replaceFile(path: string, bytes: Uint8Array): Promise<void> {
     const temporary = `${path}.tmp`;
@@ -264,8 +267,8 @@ export class FsDisk implements Disk, FileTools {
       await this.#together.flush();
       return true;
     } catch {
-      // The `sync` command is missing, no file descriptor is left to start it, or a disk has failed. The sync of each
-      // file will report a failed disk.
+      // The shared sync failed: the `sync` command is missing, no file descriptor is left to start it, or a disk has
+      // failed. The caller then syncs each file, which reports a failed disk.
       return false;
     }
   }

@@ -22,7 +22,7 @@ export type IsCached = (descriptor: number, position: number, length: number) =>
 
 /** The functions of a disk that its files use. */
 export interface FileTools {
-  /** Null when unsupported. */
+  /** Checks whether a file range is in the page cache; null if the system does not support that. */
   readonly isCached: IsCached | null;
   /**
    * Syncs whole file systems at once, so that the later sync of each file is quick. Returns false if shared syncs are
@@ -41,7 +41,10 @@ export class FsFile implements DiskFile {
   /** Whether the file is a pipe or a terminal. These cannot be read or written at a position. */
   readonly #isStream: boolean;
   #closed = false;
-  /** Asynchronous operations in progress: the descriptor's number must not be reused before they end. */
+  /**
+   * The number of running asynchronous operations. The descriptor is closed only after they end, so that its number is
+   * not reused under them.
+   */
   #pending = 0;
   readonly #flushes = new SharedFlush(() => this.#flush());
 
@@ -193,7 +196,10 @@ export class FsFile implements DiskFile {
     }
   }
 
-  /** Even when everything is synced already, only fdatasync reports errors: syncfs(2) does not before Linux 5.8. */
+  /**
+   * Syncs the file. It calls fdatasync even after a shared sync, because syncfs(2) reports no write errors before Linux
+   * 5.8.
+   */
   async #flush(): Promise<void> {
     if (!this.#tools.mustSync(this.path)) return;
     try {

@@ -1,6 +1,7 @@
 /**
- * Mounts over node:fs. An operation that hangs blocks a thread of the runtime. Bun has one thread per processor and at
- * least two, Node has four, and Deno 32. So concurrent operations are limited, which leaves threads for other disks.
+ * Access to mounts that may hang, such as NFS, over node:fs. A hanging operation blocks one of the runtime's I/O
+ * threads. Bun has one per processor and at least two, Node has four, and Deno has 32. So the number of concurrent
+ * operations is limited, to leave threads for other disks.
  */
 
 import * as fs from "node:fs";
@@ -42,7 +43,7 @@ export class FsMount implements Mount {
       const file = `${path}/${name}`;
       const stats = await this.#run("stat", file, () => resultOf<fs.Stats>((done) => fs.stat(file, done)))
         .catch((error) => {
-          // Somebody else has removed it meanwhile.
+          // Skips a file that another process has removed since the listing.
           if (error instanceof DiskError && error.code === "not-found") return null;
           throw error;
         });
@@ -82,7 +83,7 @@ export class FsMount implements Mount {
   async create(path: string): Promise<MountedFile> {
     const descriptor = await this.#run("create", path, () => opened(path, "w"), { undo: closed });
     let position = 0;
-    /** The operation that still uses the descriptor, perhaps long after its caller has given up. */
+    /** The operation that is still using the descriptor. It may run long after its caller has timed out. */
     let running: Promise<void> | null = null;
     const use = (action: string, call: () => Promise<void>) =>
       this.#run(action, path, () => running = call().finally(() => running = null));
@@ -138,8 +139,8 @@ export class FsMount implements Mount {
   }
 
   /**
-   * Queues `call` and runs it in order. With `always`, it runs even if its caller has stopped waiting. `undo` reverts a
-   * result that arrives too late.
+   * Queues `call`, and rejects if it does not finish within the timeout. With `always`, `call` still runs after a
+   * timeout in the queue. `undo` cleans up a result that arrives after the timeout.
    */
   #run<T>(
     action: string,

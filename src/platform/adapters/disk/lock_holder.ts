@@ -1,14 +1,14 @@
 /**
- * The content of a directory's `.lock` file: the holder's process id. It is used only in the error message of another
- * process that wants the lock. The lock itself is the kernel's (flock), so Deno and Bun exclude each other and a dead
- * process holds no lock.
+ * The content of a directory's `.lock` file: the process id of the holder. It lets a second process name the holder in
+ * its error message. The lock itself is the kernel's (flock), so Deno and Bun exclude each other and a dead process
+ * holds no lock.
  */
 
 import process from "node:process";
 import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { DiskError } from "../../disk.ts";
 
-/** A lock file is never read beyond this. */
+/** The maximum number of bytes that are read from a lock file. */
 export const HOLDER_BYTES = 32;
 
 /** The text for this process's lock file. */
@@ -32,7 +32,7 @@ export function isAlive(content: Uint8Array): boolean {
   }
 }
 
-/** The error for a second process; `content` is the text that the first process wrote. */
+/** Returns the error for a directory that is already locked. `content` is the text of the lock file. */
 export function lockedError(path: string, content: Uint8Array): DiskError {
   const id = holderId(content);
   const who = id === null ? "another process" : `process ${id}`;

@@ -8,8 +8,8 @@ import { DiskError } from "../../disk.ts";
 import type { SpareFiles } from "./spare_files.ts";
 
 /**
- * How many small files are written at the same time. With a much higher limit, the threads return results faster than
- * the event loop handles them, and other work waits for up to a quarter of a second.
+ * How many small files are written concurrently. With a much higher limit, I/O threads finish faster than the event
+ * loop handles their results, which delays other work by up to 250 ms.
  */
 const OPENED_ASIDE = 8;
 
@@ -22,7 +22,10 @@ export class ScarceFiles {
     this.#spare = spare;
   }
 
-  /** Adds a function that closes some files and returns whether it did. The returned function removes it. */
+  /**
+   * Registers a callback that closes some files when descriptors run out, and returns whether it closed any. The
+   * returned function unregisters it.
+   */
   add(close: () => boolean): () => void {
     this.#closers.add(close);
     return () => this.#closers.delete(close);
@@ -53,8 +56,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Raises the number of concurrent tasks for a shutdown. Each task keeps its file open until a sync of the whole file
-   * system ends. Only tasks that wait at the same time can share that sync.
+   * Raises the limit of concurrent file tasks during shutdown. Tasks then wait for a sync of the whole file system, and
+   * only concurrent tasks can share one such sync.
    */
   raiseLimit(atOnce: number): void {
     this.#aside.raise(atOnce);

@@ -4,8 +4,10 @@ import { SharedRuns } from "../../../core/work/shared_runs.ts";
 
 /**
  * Shares flushes between concurrent callers. One flush serves every call made before it began. A call during a flush
- * waits for the next flush, because it may cover newer bytes. A failure is permanent, because the system may have
- * dropped the pages that it could not write and would report success the next time.
+ * waits for the next flush, because the caller may have written newer bytes.
+ *
+ * After one failure, all flushes fail. The system may have dropped the pages that it could not write, and would report
+ * success the next time.
  */
 export class SharedFlush {
   readonly #runs: SharedRuns;
@@ -24,7 +26,7 @@ export class SharedFlush {
     });
   }
 
-  /** Resolves when everything written before this call is safe. */
+  /** Resolves when everything written before this call is durable. */
   flush(): Promise<void> {
     return this.#runs.run();
   }

@@ -1,4 +1,7 @@
-/** Spare open files, which are released for logs when connections have used up the limit. */
+/**
+ * A reserve of open file descriptors. They are closed to make room for log files when connections have used up the
+ * open-file limit.
+ */
 
 import * as fs from "node:fs";
 
@@ -13,8 +16,9 @@ export class SpareFiles {
   }
 
   /**
-   * Opens missing spare files. Returns a lower bound for the number of open files and connections. The bound comes from
-   * a new descriptor's number, because the system assigns the lowest free number. `mostFiles` is the limit.
+   * Refills the reserve to `count` descriptors. Returns a lower bound for the number of open files and connections, or
+   * the limit `mostFiles` if none can be opened. The bound is the number of a new descriptor, because the system
+   * assigns the lowest free number.
    */
   fill(count: number, mostFiles: number): number {
     try {

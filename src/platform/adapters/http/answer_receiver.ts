@@ -15,14 +15,17 @@ import { DecodeError } from "../../../core/errors.ts";
 import type { ReceivedAnswer } from "../../http.ts";
 import { fetchError } from "../network/network_errors.ts";
 
-/** The priority of this thread and of Bun's network thread; 0 is normal, 19 the lowest. */
+/** The nice value of the receiving thread and of Bun's network thread; 0 is normal, and 19 is the lowest priority. */
 const PRIORITY = 10;
 
 /**
- * On Deno, responses are read in parts, because Deno keeps whole responses in memory for a long time. On Bun, reading
- * in parts takes twice as long. One byte beyond the available space shows that the response is too long. The thread
- * stops writing when it receives the cancellation of a request. The cancellation always arrives before the next
- * request, which may use the same memory.
+ * The source code of the thread that receives responses.
+ *
+ * On Deno it reads a response in parts, because Deno keeps whole responses in memory for a long time. On Bun it reads
+ * the whole response, which is twice as fast. It reports a response that is too long as a length of `room` + 1.
+ *
+ * The thread stops writing when a request is cancelled. The cancellation always arrives before the next request, which
+ * may use the same memory.
  */
 const RECEIVE = `
 const fs = require("node:fs");
@@ -92,7 +95,7 @@ interface Outcome {
 }
 
 class AnswerReceiver {
-  /** Started by the first request; null when it has ended. */
+  /** The receiving thread. The first request starts it; null while it is not running. */
   #thread: Worker | null = null;
   #lastId = 0;
   readonly #waiting = new Map<number, PromiseWithResolvers<Outcome>>();
@@ -133,8 +136,8 @@ class AnswerReceiver {
     thread.on("message", (outcome: Outcome) => this.#waiting.get(outcome.id)?.resolve(outcome));
     let reason = new Error("the thread that receives responses has exited");
     thread.on("error", (error: Error) => reason = error);
-    // Waits for the exit, because the thread can still write until then. Only afterwards may the next thread get the
-    // same memory.
+    // Rejects the pending requests only when the thread has exited. Until then it can still write to their memory, so
+    // that memory must not be reused.
     thread.on("exit", () => {
       this.#thread = null;
       for (const { reject } of this.#waiting.values()) reject(reason);

@@ -3,10 +3,10 @@
 import { rootCertificates } from "node:tls";
 import { directRequest } from "./direct_request.ts";
 
-/** One client is cached for each set of authorities, because a client keeps its connections open. */
+/** Deno's HTTP clients, cached by their trusted authorities, so that connections are reused. */
 const denoClients = new Map<string, Deno.HttpClient>();
 
-/** `authorities` are certificates in PEM. Follows no redirects. */
+/** Sends `request`, and also trusts `authorities`, which are certificates in PEM format. Follows no redirects. */
 export function fetchTrusting(request: Request, authorities: string): Promise<Response> {
   if ("Deno" in globalThis) {
     const client = denoClients.get(authorities) ?? Deno.createHttpClient({ caCerts: [authorities] });

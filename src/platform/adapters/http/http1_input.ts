@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import type { Connection } from "../../network/network.ts";
 
-/** The largest head of a request; the handler may allow less. */
+/** The size limit for the request line and headers. The handler may apply a lower limit. */
 const MAX_HEAD_BYTES = 65_536;
 const MAX_LINE_BYTES = 4_096;
 const FIRST_BYTES = 4_096;
@@ -11,7 +11,7 @@ const MAX_PART_BYTES = 65_536;
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
-/** The request is invalid; has the status for the response. */
+/** The error for an invalid HTTP request, with the status code to respond with. */
 export class BadRequestError extends Error {
   override readonly name = "BadRequestError";
   readonly status: number;
@@ -25,15 +25,18 @@ export class BadRequestError extends Error {
 /** The head of a request. */
 export interface RequestHead {
   readonly method: string;
-  /** As received. */
+  /** The request target (path and query), exactly as it was received. */
   readonly target: string;
   readonly headers: Headers;
-  /** Whether the client wants to keep the connection. */
+  /** Whether the client wants to keep the connection open (keep-alive). */
   readonly isKept: boolean;
   readonly isHttp10: boolean;
 }
 
-/** The body of a request: complete if it has already arrived, otherwise its parts. */
+/**
+ * The body of a request: all its bytes if they have already arrived, otherwise a generator of its parts. Null if there
+ * is no body.
+ */
 export type RequestBody = Bytes | AsyncGenerator<Bytes, void> | null;
 
 export class Http1Input {
@@ -65,15 +68,21 @@ export class Http1Input {
     return count > 0;
   }
 
-  /** The head of the next request; null when the client has ended. Throws {@link BadRequestError}. */
+  /**
+   * Reads the request line and headers of the next request. Returns null if the client has closed the connection.
+   * Throws {@link BadRequestError}.
+   */
   async head(): Promise<RequestHead | null> {
     let text = await this.#until("\r\n\r\n", MAX_HEAD_BYTES);
-    // Some old clients end a body with an empty line.
+    // Skips empty lines before the request, because some old clients send one after a body.
     while (text?.startsWith("\r\n")) text = text.slice(2) || await this.#until("\r\n\r\n", MAX_HEAD_BYTES);
     return text === null ? null : headOf(text);
   }
 
-  /** The body of a request. Throws {@link BadRequestError} for ambiguous heads. */
+  /**
+   * Returns the body of a request. Throws {@link BadRequestError} if the headers do not define its length
+   * unambiguously.
+   */
   body({ headers, isHttp10 }: RequestHead): RequestBody {
     const encoding = headers.get("transfer-encoding");
     const length = headers.get("content-length");
@@ -133,7 +142,7 @@ export class Http1Input {
     return line.slice(0, -2);
   }
 
-  /** Reads text up to and including `end`; null when the client ends before. */
+  /** Reads text up to and including `end`. Returns null if the client closes the connection first. */
   async #until(end: string, maxBytes: number): Promise<string | null> {
     while (true) {
       const waiting = Buffer.from(this.#space.buffer, this.#from, Math.min(this.waitingBytes, maxBytes));
@@ -149,13 +158,16 @@ export class Http1Input {
     }
   }
 
-  /** A copy, because the buffer is reused. */
+  /** Consumes `length` bytes and returns a copy of them, because the buffer is reused. */
   #take(length: number): Bytes {
     return this.#space.slice(this.#from, this.#from += length);
   }
 }
 
-/** Throws {@link BadRequestError} for heads that other programs may parse differently. */
+/**
+ * Parses a request line and headers. Throws {@link BadRequestError} for invalid syntax, including any that another
+ * program could parse differently.
+ */
 function headOf(text: string): RequestHead {
   if (/\r(?!\n)|[^\r]\n|\0/.test(text)) {
     throw new BadRequestError(400, "header lines must end with CR LF");

@@ -31,7 +31,7 @@ const reasons: Readonly<Record<number, string>> = {
   505: "HTTP Version Not Supported",
 };
 
-/** More microtasks than a runtime needs to report the end of a stream. */
+/** How many microtasks to wait to see whether a body stream has already ended. It is more than any runtime needs. */
 const MICROTASKS = 10;
 const LAST_CHUNK = Buffer.from("0\r\n\r\n");
 
@@ -42,7 +42,7 @@ export interface Sending {
   readonly isKept: boolean;
   /** Called when the body is streamed. Receives a function that cancels the stream. */
   readonly onStreaming: (cancel: () => void) => void;
-  /** Called when bytes were sent. */
+  /** Called after each part of a streamed body is sent. */
   readonly onSent: () => void;
 }
 
@@ -79,7 +79,7 @@ type Bytes = Uint8Array<ArrayBuffer>;
 interface Streamed {
   readonly head: Uint8Array;
   readonly reader: ReadableStreamDefaultReader<Bytes>;
-  /** The first reads. */
+  /** The reads of the body that were already started, in order. */
   readonly begun: Promise<ReadableStreamReadResult<Bytes>>[];
 }
 
@@ -98,10 +98,10 @@ async function sendParts(
   try {
     await connection.write(head);
     for (let part = await next(); !part.done; part = await next()) {
-      // An empty chunk would end the body.
+      // Skips empty parts, because an empty chunk marks the end of a chunked body.
       if (part.value.length > 0) await connection.write(isHttp10 ? part.value : chunkOf(part.value));
       onSent();
-      // Yields after each part. Otherwise many large pages would be sent in one turn of the event loop.
+      // Yields after each part. Otherwise a long response could be sent without any pause and block the event loop.
       await systemTimers.yield();
     }
     if (!isHttp10 && !isCancelled) await connection.write(LAST_CHUNK);
@@ -111,7 +111,10 @@ async function sendParts(
   }
 }
 
-/** Whether the body is complete: the end of available data is readable within this turn. */
+/**
+ * Returns true if the read `next` reports the end of the body within a few microtasks. The whole body is then
+ * available, and its length is known.
+ */
 async function isOver(next: Promise<{ readonly done: boolean }>): Promise<boolean> {
   let isDone = false;
   next.then(({ done }) => isDone = done, () => {});

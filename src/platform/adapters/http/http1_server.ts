@@ -16,13 +16,13 @@ import { systemClock, systemTimers } from "../system_time.ts";
 const IDLE_MS = 120_000;
 const CHECK_INTERVAL_MS = 10_000;
 /**
- * How long a client may keep sending unread data before the connection is closed. The delay lets the client receive its
- * response.
+ * How long the server discards incoming data before it closes a connection with an unread request. The delay lets the
+ * client receive the response.
  */
 const LINGER_MS = 1_000;
 /** How many bytes of later requests are buffered while a response streams. */
 const MAX_AHEAD_BYTES = 65_536;
-/** Bun converts all other methods to GET. */
+/** The supported HTTP methods. Others are rejected, because Bun's `Request` would turn them into GET. */
 const METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]);
 const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");
 
@@ -38,10 +38,10 @@ class ServedConnection {
   readonly #connection: Connection;
   readonly #serving: Serving;
   readonly #input: Http1Input;
-  /** Ends a streaming response. */
+  /** Cancels the response that is being streamed; null if there is none. */
   #cancel: (() => void) | null = null;
   #hasLeft = false;
-  /** Whether it waits for a request. */
+  /** True while the connection waits for the next request. */
   isIdle = true;
   #isWatched = false;
   /** When bytes were last sent or received, in monotonic milliseconds; null while the handler is working. */
@@ -87,7 +87,7 @@ class ServedConnection {
     if (this.#movedMs !== null) this.#movedMs = systemClock.monotonicMs();
   };
 
-  /** Whether another request may follow. */
+  /** Reads one request and sends its response. Returns true if the connection stays open for another request. */
   async #answerNext(): Promise<boolean> {
     this.isIdle = this.#input.waitingBytes === 0;
     this.#movedMs = systemClock.monotonicMs();
@@ -175,7 +175,10 @@ class ServedConnection {
     this.#onLeft();
   }
 
-  /** Lets the client read its response while it is still sending: closing with unread data resets the connection. */
+  /**
+   * Discards incoming data for a short time, so that a client that is still sending can read its response. Closing with
+   * unread data would reset the connection.
+   */
   async #linger(): Promise<false> {
     await this.#connection.closeWrite();
     const timer = systemTimers.after(LINGER_MS, () => this.#connection.close());
@@ -192,7 +195,7 @@ class ServedConnection {
 /** The body of a request, for the handler. */
 class Incoming {
   readonly body: Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array<ArrayBuffer>> | null;
-  /** Whether the body is complete; only then is the start of the next request known. */
+  /** True once the whole body was read. Only then can the next request on the connection be parsed. */
   isRead = true;
 
   constructor(body: RequestBody, allow: () => Promise<void>) {
@@ -273,7 +276,7 @@ class Http1Server implements HttpServer {
   }
 }
 
-/** HTTP/1.1 over a network. */
+/** Returns an HTTP/1.1 implementation that runs over `network`. */
 export function http1(network: Network): Http {
   return {
     // deno-lint-ignore require-await -- what is thrown becomes a rejection

@@ -3,7 +3,7 @@
 import type { ExtraAuthorities, HttpCredentials, ReceivedAnswer } from "../../http.ts";
 import { fetchError } from "../network/network_errors.ts";
 
-/** Sends an HTTP request. Redirects are the caller's decision. */
+/** Sends an HTTP request. It does not follow redirects; the caller decides about them. */
 export async function fetchAnswer(
   request: Request,
   credentials?: HttpCredentials | ExtraAuthorities | null,
@@ -23,13 +23,13 @@ export async function fetchAnswer(
   }
 }
 
-/** {@link Http.fetchDirect} of all runtimes. */
+/** Implements {@link Http.fetchDirect} for all runtimes. */
 export async function fetchDirect(request: Request): Promise<Response> {
   const { directRequest } = await import("./direct_request.ts");
   return await directRequest(request).catch((error) => Promise.reject(fetchError(error)));
 }
 
-/** {@link Http.receive} of all runtimes. */
+/** Implements {@link Http.receive} for all runtimes. */
 export async function receiveAnswer(
   request: Request,
   target: Uint8Array<SharedArrayBuffer>,

@@ -13,11 +13,17 @@ import { systemError } from "./network_errors.ts";
 
 /** How much is read and written at once, in bytes. */
 const BURST_BYTES = 512 * 1024;
-/** The size of the buffer that a full socket occupies. */
+/** The size of the small buffer that is used while a socket is full, so that a slow client holds little memory. */
 const PROBE_BYTES = 16 * 1024;
-/** How many bytes all connections send in one turn of the event loop: some milliseconds of work. */
+/**
+ * How many bytes all connections together may send in one iteration of the event loop. That is a few milliseconds of
+ * work.
+ */
 const TURN_BYTES = 4 * 1024 * 1024;
-/** The limit per turn while many connections are sending, because each needs more time in the event loop. */
+/**
+ * A lower limit of bytes per event loop iteration. It applies while many connections are sending, because each of them
+ * adds overhead.
+ */
 const BUSY_TURN_BYTES = 1024 * 1024;
 /** The number of waiting connections from which {@link BUSY_TURN_BYTES} applies. */
 const BUSY_CONNECTIONS = 8;
@@ -32,8 +38,8 @@ export interface FileParts {
 }
 
 /**
- * Limits how much is sent in each turn, because hundreds of connections may start at once and each first fills its
- * socket.
+ * Limits the bytes sent per iteration of the event loop. Hundreds of connections may start at once, and each would
+ * first fill its whole socket buffer.
  */
 class TurnShare {
   readonly #waiting = new Deque<() => void>();
@@ -41,8 +47,8 @@ class TurnShare {
   #isCounting = false;
 
   /**
-   * Takes `bytes` from this turn's budget. Returns null if enough is left, otherwise a promise that resolves in a later
-   * turn.
+   * Takes `bytes` from the budget of this event loop iteration. Returns null if budget is left, otherwise a promise
+   * that resolves in a later iteration.
    */
   take(bytes: number): Promise<void> | null {
     if (!this.#isCounting) this.#count();
@@ -51,7 +57,9 @@ class TurnShare {
     return null;
   }
 
-  /** A timer fires only after the network was polled. */
+  /**
+   * Schedules the next refill of the budget. It uses a timer, because a timer fires only after the network was polled.
+   */
   #count(): void {
     this.#isCounting = true;
     setTimeout(() => this.#onTurn(), 0);
@@ -75,7 +83,7 @@ class SharedBuffers {
     this.#size = size;
   }
 
-  /** Runs `task` with a buffer of unspecified content. */
+  /** Runs `task` with a buffer from the pool. The buffer's content is not cleared. */
   async lend<T>(task: (buffer: Uint8Array<ArrayBuffer>) => Promise<T>): Promise<T> {
     const buffer = this.#free.pop() ?? new Uint8Array(this.#size);
     try {
@@ -91,8 +99,8 @@ const probes = new SharedBuffers(PROBE_BYTES);
 const share = new TurnShare();
 
 /**
- * Sends everything with `write`, which returns how many bytes the system accepted, at least one. Fails with
- * ECONNRESET when the file changes meanwhile.
+ * Sends all `parts` by calling `write` repeatedly. `write` returns how many bytes the system accepted, at least one.
+ * Fails with ECONNRESET if the file changes meanwhile.
  */
 export function sendThrough(
   write: (bytes: Uint8Array) => Promise<number>,

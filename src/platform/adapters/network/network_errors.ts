@@ -18,7 +18,7 @@ const closed: Meaning = ["closed", "the connection is closed"];
 const foreign: Meaning = ["io", "the address is not available on this machine"];
 const unreachable: Meaning = ["io", "no route to host"];
 
-/** By the error code of libuv or the name of Deno's class. */
+/** Known network errors, keyed by libuv's error code or by the name of Deno's error class. */
 const meanings: Readonly<Record<string, Meaning>> = {
   ECONNREFUSED: refused,
   ConnectionRefused: refused,
@@ -61,7 +61,7 @@ export function networkError(action: string, address: Address, cause: unknown): 
   const { code, name } = Object(cause) as { code?: unknown; name?: unknown };
   const text = messageOf(cause);
   if (/SSL|TLS/.test(`${code} ${text}`)) return handshakeError(address, cause);
-  // Deno has no class for errors of name resolution.
+  // Recognizes Deno's name resolution errors by their text, because they have no error class.
   const known = meanings[String(code)] ?? meanings[String(name)] ??
     (text.startsWith("failed to lookup address") ? unresolved : undefined);
   const [ourCode, reason] = known ?? ["io", text];
@@ -92,7 +92,7 @@ export function connectTimeoutError(address: Address, timeoutMs: number): Networ
   );
 }
 
-/** An error in the system's form, for adapters that must create it themselves. */
+/** Creates an error with a system error code, such as ECONNRESET, for adapters that detect the failure themselves. */
 export function systemError(code: string): Error {
   return Object.assign(new Error(code), { code });
 }

@@ -2,7 +2,7 @@
 
 import { lookup } from "node:dns/promises";
 
-/** The first address, preferring IPv4 as Java does. */
+/** Resolves `name` to its first address, and prefers IPv4 as Java does. Returns null if that fails. */
 export async function systemLookUp(name: string): Promise<string | null> {
   const found = await lookup(name, { all: true }).catch(() => []);
   return (found.find(({ family }) => family === 4) ?? found[0])?.address ?? null;

@@ -12,12 +12,12 @@ import type { Address, NetworkError } from "../../network/network.ts";
 import type { ClientAuth, TlsClientSide, TlsContext, TlsMaterial, TlsSession } from "../../network/tls.ts";
 import { tlsError } from "./tls_errors.ts";
 
-/** A context of this machine's runtime. */
+/** A TLS context that wraps a secure context of node:tls. */
 export class SystemTlsContext implements TlsContext {
   readonly material: TlsMaterial;
   readonly secure: tls.SecureContext;
 
-  /** Throws `UsageError`. */
+  /** Creates the context. Throws `UsageError` if the key, certificates or cipher suites are invalid. */
   constructor(material: TlsMaterial) {
     this.material = material;
     const { key, chain, trusted, minVersion, maxVersion, ciphers } = material;

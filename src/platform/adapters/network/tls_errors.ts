@@ -6,7 +6,7 @@
 import { formatAddress } from "../../network/address.ts";
 import { type Address, NetworkError } from "../../network/network.ts";
 
-/** Keyed by a part of OpenSSL's error name; the first match wins. */
+/** Readable reasons for TLS failures, keyed by a substring of OpenSSL's error name. The first match wins. */
 const failures: readonly (readonly [part: string, reason: string])[] = [
   ["HTTP_REQUEST", "received HTTP instead of TLS"],
   ["HTTPS_PROXY_REQUEST", "received HTTP instead of TLS"],
@@ -22,7 +22,8 @@ const failures: readonly (readonly [part: string, reason: string])[] = [
   ["ALERT_CERTIFICATE_EXPIRED", "the peer reports that the local certificate has expired"],
   ["ALERT_CERTIFICATE_UNKNOWN", "the peer rejected the local certificate"],
   ["ALERT_BAD_CERTIFICATE", "the peer rejected the local certificate"],
-  // OpenSSL clients abort a TLS 1.3 handshake with an unencrypted alert, which BoringSSL cannot read.
+  // BoringSSL reports this error when an OpenSSL client aborts a TLS 1.3 handshake, because it cannot read that
+  // client's unencrypted alert.
   ["BAD_PACKET_LENGTH", "the peer aborted the handshake; it may not trust the local certificate"],
   ["UNEXPECTED_EOF_WHILE_READING", "the peer disconnected during the handshake"],
   ["ALERT_HANDSHAKE_FAILURE", "the peer supports none of the offered TLS parameters"],
@@ -51,7 +52,7 @@ export function distrustOf(error: unknown): string | null {
   if (error === null || error === undefined || error === "") return null;
   const { code, message } = Object(error) as { code?: unknown; message?: unknown };
   const name = String(code ?? error);
-  // The name in the certificate is checked separately, and only on request.
+  // Ignores a host name mismatch here, because that check is separate and optional.
   if (name === "ERR_TLS_CERT_ALTNAME_INVALID") return null;
   return distrusts[name] ?? String(message ?? name);
 }
@@ -64,7 +65,7 @@ export function handshakeError(peer: Address, cause: unknown): NetworkError {
   const known = failures.find(([part]) =>
     text.includes(part) || text.includes(part.replaceAll("_", " ").toLowerCase())
   );
-  // Otherwise OpenSSL's reason is the last part of its message, after numbers and function names.
+  // For an unknown failure, uses the last part of OpenSSL's message. The earlier parts are numbers and function names.
   const reason = known?.[1] ??
     String(named ?? message ?? cause).trim().split(":").findLast((part) => /[a-z]{3}/i.test(part));
   return tlsError(peer, reason ?? "it failed");

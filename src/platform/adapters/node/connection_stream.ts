@@ -10,7 +10,10 @@ const READ_BYTES = 65536;
 
 export class ConnectionStream extends Duplex {
   readonly #connection: Connection;
-  /** Resolves when the reader has space: node:tls itself would read without limit. */
+  /**
+   * Resolves when the TLS reader has buffer space. This provides back-pressure, because node:tls itself would read
+   * without limit.
+   */
   room: () => Promise<void> = () => Promise.resolve();
 
   constructor(connection: Connection) {

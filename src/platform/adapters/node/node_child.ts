@@ -11,7 +11,10 @@ import { programEntry, runningExecutable } from "../program_entry.ts";
 /** The virtual location of the files of a program that Bun compiled. */
 const COMPILED = /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/;
 
-/** After an upgrade has replaced the file, systems report a different path, which does not exist. */
+/**
+ * The path of the executable, read once at startup. After an upgrade has replaced the file, the system reports a path
+ * that does not exist.
+ */
 const EXECUTABLE = process.execPath;
 
 /** The command line that starts this program: the executable, or the runtime with its main module. */
@@ -50,7 +53,7 @@ function start(
     detached: isGroup && hasProcessGroups,
   });
   if (isGroup) child.on("exit", () => killGroup(child.pid));
-  // Writes to a process that has ended may fail.
+  // Ignores write errors, because the child process may have exited.
   child.stdin.on("error", () => {});
   const ended = new Promise<number>((resolve) => {
     child.on("error", () => resolve(127));

@@ -19,7 +19,7 @@ export class NodeConnection implements Connection {
     this.remote = remote;
   }
 
-  /** The connection of a TCP socket that is open. */
+  /** Creates a connection from an open TCP socket. */
   static of(socket: net.Socket): NodeConnection {
     socket.setNoDelay(true);
     socket.setKeepAlive(true);
@@ -39,7 +39,8 @@ export class NodeConnection implements Connection {
     const socket = this.socket;
     return new Promise((resolve, reject) => {
       socket.write(bytes, (error) => {
-        // Node reports no error for a write that was pending when the socket was destroyed.
+        // Also checks `destroyed`, because Node reports no error for a write that was pending when the socket was
+        // destroyed.
         if (error || socket.destroyed) reject(this.#error("write to", error));
         else resolve();
       });
@@ -68,7 +69,10 @@ export class NodeConnection implements Connection {
   }
 }
 
-/** Node's error when the socket was closed before this call: not the actual reason. */
+/**
+ * Returns true for Node's error about a socket that was already destroyed. That error does not give the real cause of
+ * the failure.
+ */
 function isDestroyed(error: Error | null | undefined): boolean {
   return (error as { code?: unknown } | undefined)?.code === "ERR_STREAM_DESTROYED";
 }

@@ -11,7 +11,7 @@ import { networkError } from "../network/network_errors.ts";
 const ADDRESS_CACHE_MS = 30_000;
 
 interface Known {
-  /** Null while it is unknown. */
+  /** The resolved IP address; null until the lookup has succeeded. */
   address: string | null;
   readonly untilMs: number;
 }
@@ -33,12 +33,13 @@ class NodeDatagramSocket implements DatagramSocket {
     const address = isIP(host) === 0 ? this.#resolve(host) : host;
     if (address === null || this.#isClosed || port === 0) return;
     const isOther = isIP(address) !== this.#family;
-    // An IPv6 socket reaches IPv4 through addresses of this form; an IPv4 socket cannot reach IPv6.
+    // Drops the datagram, because an IPv4 socket cannot reach an IPv6 address. An IPv6 socket reaches IPv4 through a
+    // `::ffff:` address.
     if (isOther && this.#family === 4) return;
     try {
       this.#socket.send(Uint8Array.from(bytes), port, isOther ? `::ffff:${address}` : address, () => {});
     } catch {
-      // Datagrams may be lost.
+      // Ignores the error, because UDP may lose datagrams anyway.
     }
   }
 
@@ -68,7 +69,7 @@ async function familyOf(host: string): Promise<4 | 6> {
   return (await dns.promises.lookup(host)).family as 4 | 6;
 }
 
-/** The machine's UDP. */
+/** The UDP implementation for all runtimes. */
 export const nodeDatagrams: Datagrams = {
   async open(address, onMessage) {
     try {
@@ -81,7 +82,7 @@ export const nodeDatagrams: Datagrams = {
         socket.close();
         throw error;
       });
-      // A missing receiver is no error here.
+      // Ignores socket errors, such as the report that nobody listens at a destination.
       socket.on("error", () => {});
       socket.on("message", (bytes) => onMessage(bytes));
       return new NodeDatagramSocket(socket, address.host, family);

@@ -1,4 +1,4 @@
-/** The directory lock in Bun and Node: flock(2) on `.lock`, through one of the methods in {@link flock}. */
+/** The directory lock for Bun and Node: flock(2) on the file `.lock`; see {@link flock}. */
 
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -38,7 +38,8 @@ function claim(descriptor: number, path: string): void {
   try {
     fs.writeSync(descriptor, holderText(), 0, null, 0);
   } catch (error) {
-    // The disk is full. The system's lock is held even though the text could not be written to the lock file.
+    // Ignores a failed write, as on a full disk, if flock(2) holds the lock. Without flock(2) the text is the lock, so
+    // the error is thrown.
     if (isFlocked === null) throw error;
   }
 }

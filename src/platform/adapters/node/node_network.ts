@@ -1,4 +1,4 @@
-/** TCP over node:net, for Node. Bun has a faster API. */
+/** TCP over node:net. Only Node uses it, because Bun has a faster API. */
 
 import * as net from "node:net";
 import process from "node:process";
@@ -42,7 +42,7 @@ class NodeListener implements Listener {
   }
 }
 
-/** The used part of libuv's TCP handle. Results below zero are negated error numbers. */
+/** The methods of libuv's TCP handle that this file uses. A negative result is a negated error number. */
 interface TcpHandle {
   bind(host: string, port: number): number;
   bind6(host: string, port: number, flags: number): number;
@@ -54,8 +54,8 @@ interface TcpBinding {
 }
 
 /**
- * Binds synchronously. `server.listen(port, host)` would resolve the host first, even a literal address, and would
- * report its address or failure only later. With an already bound handle, `listen` is synchronous.
+ * Returns a TCP handle that is bound to the address, so that `listen` can be synchronous. `server.listen(port, host)`
+ * would first resolve the host, even an IP address, and report success or failure only later.
  */
 function boundHandle({ host, port }: Address): TcpHandle {
   const literal = host === "localhost" ? "127.0.0.1" : host;
@@ -110,5 +110,5 @@ function connect(address: Address, { timeoutMs, tls }: ConnectOptions = {}): Pro
   });
 }
 
-/** The machine's TCP. */
+/** The TCP network implementation for Node. */
 export const nodeNetwork: Network = { listen, connect };

@@ -126,8 +126,8 @@ export function nodeProcess(): Process {
  * listener replaces the inherited setting.
  */
 function ignoresHangup(): boolean {
-  // Node resets the signal settings that it inherits, so `$_` is checked instead. Shells set that variable to the
-  // program that they started.
+  // Detects nohup from `$_`, which shells set to the program that they started. Node resets inherited signal settings,
+  // so those do not show it.
   if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
   try {
     const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;

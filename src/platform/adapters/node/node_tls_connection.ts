@@ -1,4 +1,4 @@
-/** TLS with node:tls, over any connection: for Deno and Node. Bun has a faster API. */
+/** TLS with node:tls, over any connection. Deno and Node use it; Bun has a faster API of its own. */
 
 import type * as tls from "node:tls";
 import type { Address, Connection } from "../../network/network.ts";
@@ -8,7 +8,10 @@ import { NodeConnection } from "./node_connection.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
 import { distrustOf, endedError, handshakeError } from "../network/tls_errors.ts";
 
-/** The part of node:tls that its types lack: the verification result for the peer's certificate. */
+/**
+ * An internal method of node:tls that its type declarations lack. It returns the verification result for the peer's
+ * certificate.
+ */
 interface TlsHandle {
   verifyError(): unknown;
 }
@@ -36,7 +39,8 @@ class NodeTlsConnection extends NodeConnection {
       socket.once("error", (error) => reject(handshakeError(this.remote, error)));
       for (const end of ["end", "close"]) socket.once(end, () => reject(endedError(this.remote)));
     });
-    // Callers need not await this promise, because a failed handshake also fails the reads.
+    // Prevents an unhandled rejection. Callers need not await `secured`, because a failed handshake also fails the
+    // reads.
     this.secured.catch(() => {});
   }
 
@@ -53,11 +57,11 @@ class NodeTlsConnection extends NodeConnection {
   }
 
   override write(bytes: Uint8Array): Promise<void> {
-    // On Deno an empty write over TLS fails.
+    // Skips empty writes, because they fail over TLS on Deno.
     return bytes.length === 0 ? Promise.resolve() : super.write(bytes);
   }
 
-  /** Closes a moment later: node:tls may still be sending what was written. */
+  /** Closes the connection gracefully, with a time limit, because node:tls may still be sending earlier writes. */
   override close(): void {
     if (this.isClosed) return;
     this.isClosed = true;

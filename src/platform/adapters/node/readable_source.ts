@@ -8,7 +8,7 @@ const EMPTY = new Uint8Array(0);
 /** Pulls data only on demand, so that the stream buffers little. */
 export class ReadableSource {
   readonly #stream: Readable;
-  /** The data beyond the last reader's target. */
+  /** The part of the last chunk that did not fit into the reader's buffer. */
   #rest: Uint8Array = EMPTY;
   #ended = false;
   #failure: Error | null = null;
@@ -57,7 +57,9 @@ export class ReadableSource {
     return length;
   }
 
-  /** Drops unread data and the end, because the stream was destroyed on purpose. */
+  /**
+   * Drops unread data after the stream was destroyed on purpose. Further reads then return -1 instead of a normal end.
+   */
   discard(): void {
     this.#rest = EMPTY;
     this.#ended = false;

@@ -1,4 +1,4 @@
-/** Signals for child processes, on systems with and without them. */
+/** Sends signals to child processes, with a substitute on Windows, which has no real signals. */
 
 import process from "node:process";
 import type { ChildSignal } from "../../process.ts";
@@ -9,8 +9,8 @@ interface Child {
 }
 
 /**
- * On Windows every signal kills the process. A child of Sluice also stops cleanly when its standard input ends, so
- * closing the input replaces SIGTERM there. Throws for signals that have no replacement.
+ * Sends `signal` to a child process. On Windows every signal kills, so SIGTERM is replaced by closing the child's
+ * standard input, which also makes a Sluice child stop cleanly. Throws on Windows for signals that have no replacement.
  */
 export function signalChild(child: Child, signal: ChildSignal, system: string = process.platform): void {
   if (system !== "win32" || signal === "SIGKILL") child.kill(signal);
@@ -25,6 +25,6 @@ export function killGroup(pid: number | undefined): void {
   try {
     if (hasProcessGroups && pid !== undefined) process.kill(-pid, "SIGKILL");
   } catch {
-    // Nothing is left.
+    // No process is left in the group.
   }
 }

@@ -43,7 +43,10 @@ export function unchangedMappings(smaps: string, path: string): Range[] {
   return ranges;
 }
 
-/** Returns a function that releases the code's pages; null when unsupported, as without Bun's foreign functions. */
+/**
+ * Returns a function that releases the memory pages of the program's code. Returns null if that is unsupported, for
+ * example without FFI.
+ */
 export function codePagesRelease(): (() => void) | null {
   const calls = process.platform === "linux" ? loadLibc<Calls>(SIGNATURES) : null;
   if (calls === null) return null;

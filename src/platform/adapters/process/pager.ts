@@ -15,7 +15,8 @@ export function showInPager(text: string): Promise<boolean> {
       // Runs the pager through a shell, because the environment variable may contain options.
       shell: named !== undefined,
       stdio: ["pipe", "inherit", "inherit"],
-      // As in git: quits if the text fits on the screen, shows styles, and does not clear the screen.
+      // Uses git's default options for `less`: quit if the text fits on the screen, show styles, and do not clear the
+      // screen.
       env: { LESS: "FRX", ...process.env },
     });
     // Ignores Ctrl-C, because the pager handles it.
@@ -27,7 +28,7 @@ export function showInPager(text: string): Promise<boolean> {
     };
     pager.on("error", () => finish(false));
     pager.on("exit", (code) => finish(code !== NOT_FOUND));
-    // The user may quit before all text is written.
+    // Ignores write errors, because the user may quit the pager before all text is written.
     pager.stdin.on("error", () => {});
     pager.stdin.end(text);
   });

@@ -3,7 +3,7 @@
 import process from "node:process";
 import type { CpuUse, MemoryUse } from "../../process.ts";
 
-/** Takes the result of `memoryUsage`. */
+/** Converts the result of the runtime's `memoryUsage()` to a `MemoryUse`. */
 export function memoryOf(
   { rss, heapUsed, heapTotal, external }: Record<"rss" | "heapUsed" | "heapTotal" | "external", number>,
 ): MemoryUse {

@@ -5,6 +5,6 @@ import process from "node:process";
 
 export function tellReady(): void {
   if (process.env["NOTIFY_SOCKET"] === undefined) return;
-  // If `systemd-notify` is missing, there is no service manager to notify.
+  // Ignores a failure to start `systemd-notify`. If it is missing, there is no service manager to notify.
   spawn("systemd-notify", ["--ready"], { stdio: "ignore" }).on("error", () => {}).unref();
 }

@@ -18,21 +18,25 @@ export interface WatchLimits {
 
 /** The interval of the thread's checks and of the process's heartbeats, in milliseconds. */
 const INTERVAL_MS = 50;
-/** The interval for jobs, which can allocate tens of megabytes between two checks. */
+/**
+ * The check interval for a process that runs jobs. It is short, because a job can allocate tens of megabytes between
+ * two checks.
+ */
 const JOB_INTERVAL_MS = 20;
-/** The approximate memory use of the thread. */
+/** The approximate memory use of the watchdog thread. */
 const THREAD_BYTES = 16 * 1024 * 1024;
-/** How long an orderly end may take after standard input has ended, in milliseconds. */
+/** How long a clean shutdown may take after standard input has closed, in milliseconds. */
 const GRACE_MS = 3_000;
-/** A lower scheduling priority than that of the parent process. */
+/** The nice value of the watched process. It gives a lower scheduling priority than the parent process has. */
 const PRIORITY = 5;
 
-/** How long code may wait without yielding, in milliseconds. */
+/** How long the event loop may be blocked without using the CPU, in milliseconds. */
 const MAX_SILENCE_MS = 300_000;
 
 /**
- * The limit applies to processor time, because code takes longer on a busy machine. The time without a heartbeat is
- * measured by counting checks instead of by the clock, because the machine may sleep.
+ * The source code of the watchdog thread. Its busy limit counts CPU time, because code takes longer on a loaded
+ * machine. It measures the time without a heartbeat by counting checks, not by the clock, because the machine may
+ * sleep.
  */
 const WATCH = `
 const fs = require("node:fs");
@@ -92,17 +96,17 @@ else require("node:worker_threads").parentPort.postMessage("watching");
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
   watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", () => {
-    // Kills this process's own children on exit. The broker may have died, and then cannot kill them.
+    // Kills this process's own children on exit. The broker would normally do that, but it may have died.
     process.on("exit", () => killGroup(process.pid));
     stop();
   }).unref();
 }
 
-/** A process that does jobs, as {@link watchJobs} sees it. */
+/** The state of a job-running process that {@link watchJobs} watches. */
 export interface WatchedJobs {
   /**
-   * When a limit is hit, the printed line reports this number as `place`. If it was the memory limit, the line's
-   * `limit` is "memory".
+   * A shared number in which the caller records its current position. When a limit is hit, the watchdog prints it as
+   * `place`. For the memory limit, it also prints `limit: "memory"`.
    */
   readonly place: Int32Array;
   /** The memory of the process before its first job. */
@@ -111,8 +115,8 @@ export interface WatchedJobs {
 }
 
 /**
- * Like {@link watchThisProcess}, for a process that reads its input itself and may grow by `allowedBytes`. Resolves
- * once the process is watched.
+ * Starts a watchdog like {@link watchThisProcess}, but leaves standard input to the process. The process's memory may
+ * grow by `allowedBytes`. Resolves once the watchdog runs.
  */
 export async function watchJobs(
   { maxBusyMs, allowedBytes }: { readonly maxBusyMs: number; readonly allowedBytes: number },
@@ -139,7 +143,7 @@ function watch(settings: WatchLimits & Record<string, unknown>, intervalMs: numb
     // Makes Linux kill this process first if memory runs out.
     fs.writeFileSync("/proc/self/oom_score_adj", "1000");
   } catch {
-    // Not every system supports both settings.
+    // Ignores the error, because not every system supports the priority and the OOM score.
   }
   return thread;
 }

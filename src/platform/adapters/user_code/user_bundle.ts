@@ -21,9 +21,9 @@ export interface BundleOptions {
    * machines.
    */
   readonly providedText: string | null;
-  /** The sources of modules that have no file, by their absolute paths. */
+  /** The source texts of virtual modules, keyed by absolute path. */
   readonly files?: Readonly<Record<string, string>>;
-  /** Changes the source of each module that has a file. */
+  /** Transforms the source of each module that is read from a file. */
   readonly adapt?: (path: string, text: string) => string;
 }
 
@@ -35,7 +35,10 @@ export interface UserBundle {
   readonly folder: string;
 }
 
-/** Throws {@link UsageError} with the place of a syntax error or of an import that cannot be resolved. */
+/**
+ * Bundles the file at `path` with its imports. Throws {@link UsageError} with the location of a syntax error or an
+ * unresolved import.
+ */
 export function bundleUserCode(path: string, options: BundleOptions): Promise<UserBundle> {
   const { Bun: bun } = globalThis as { readonly Bun?: BunBundler };
   return bun === undefined ? bundleByRolldown(path, options) : bundleByBun(bun, path, options);
@@ -108,7 +111,10 @@ async function bundleByBun(bun: BunBundler, path: string, options: BundleOptions
   return { code: await text("entry-point"), map: await text("sourcemap"), folder: process.cwd() };
 }
 
-/** Set by the package and by Deno's executable, which each know where their Rolldown is. */
+/**
+ * The key of a global function that loads Rolldown. The npm package and Deno's executable set it, because each knows
+ * where its copy of Rolldown is.
+ */
 const loader = Symbol.for("sluice.loadBundler");
 
 function loadRolldown(): Promise<typeof Rolldown> {
@@ -143,7 +149,10 @@ function rolldownPlugin(options: BundleOptions): Rolldown.Plugin {
   };
 }
 
-/** The location and the first line of a Rolldown message; the rest of the message is a drawing of the source. */
+/**
+ * Converts a Rolldown error to a UsageError with its location and first line. The other lines only show an excerpt of
+ * the source.
+ */
 function rolldownError({ code, id, loc, exporter, message }: Rolldown.RolldownLog, path: string): UsageError {
   const file = resolve(dirname(path), id ?? path);
   const place = loc === undefined ? file : `${file}:${loc.line}:${loc.column + 1}`;

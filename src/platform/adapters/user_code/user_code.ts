@@ -87,7 +87,7 @@ function createLinker(options: BundleOptions): Linker {
 }
 
 function importBundle(bundle: UserBundle, path: string): Promise<object> {
-  // The bundlers make their `require` from import.meta.url.
+  // Makes `import.meta` describe the user's file, because the bundlers build their `require` from `import.meta.url`.
   const meta = JSON.stringify(metaOf(path));
   const head = `Object.defineProperties(import.meta, Object.getOwnPropertyDescriptors(${meta}));`;
   const code = linked(bundle).code.replace(/^#!/, "//");
@@ -104,7 +104,7 @@ function moduleUrl(text: string): string {
   return `data:${type};base64,${Buffer.from(text).toString("base64")}`;
 }
 
-/** The calls of a stack trace that are in the user's files, innermost first, as `at name (FILE:LINE:COLUMN)`. */
+/** Returns the stack frames that are in the user's files, innermost first, as `at name (FILE:LINE:COLUMN)`. */
 export function userCalls(stack: string): string[] {
   const frames = stack.split("\n").map((line) => FRAME.exec(line)).filter((frame) => frame !== null);
   return frames.flatMap(([, name, line, column]) => {
@@ -116,7 +116,7 @@ export function userCalls(stack: string): string[] {
     });
     if (found.source === null) return [];
     const place = `${resolve(bundle.folder, found.source)}:${found.line}:${found.column + 1}`;
-    // Rolldown adds a number to names that occur in several modules.
+    // Strips the `$N` suffix that Rolldown adds to names that occur in several modules.
     return name === undefined ? `at ${place}` : `at ${name.replace(/\$\d+$/, "")} (${place})`;
   });
 }

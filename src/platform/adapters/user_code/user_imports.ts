@@ -12,18 +12,21 @@ import { hasCommonJsExports, isInstalled } from "./user_modules.ts";
 export const LINKER = "__sluiceLinker";
 
 export interface Linker {
-  /** `import()` as seen from the file at `importer`. */
+  /** Returns an `import()` function that resolves names relative to the file `importer`. */
   import(importer: string): (name: unknown, options?: ImportCallOptions) => Promise<object>;
   require(importer: string): unknown;
   /** The user's modules that have run, by path. */
   readonly modules: Map<string, { readonly exports: object; readonly isCommonJs?: true }>;
 }
 
-/** In a bundler's output: `import()` and `require()` of anything but a literal, and `require.resolve()`. */
+/**
+ * Matches computed imports in a bundler's output: `import()` and `require()` with a non-literal argument, and
+ * `require.resolve()`.
+ */
 const COMPUTED = /(?<![.\w$#])(?:(?:import|__require)(?=\((?!"[^"]*"[,)]))|__require(?=\.resolve\())/g;
-/** The start of a method with that name. */
+/** Matches the definition of a method named `import`, which must not be mistaken for a dynamic import. */
 const METHOD = /^import\(([^()]|\([^()]*\))*\) \{/;
-/** How many lines the parameters of such a method may take. */
+/** The maximum number of lines that are searched for the parameter list of a method named `import`. */
 const HEAD_LINES = 50;
 
 /**
@@ -37,12 +40,13 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
   const sourceLines: string[][] = [];
   const linkedLine = (line: string, index: number, lines: readonly string[]) =>
     line.replace(COMPUTED, (found, column: number) => {
-      // Matches inside strings and comments can be recognized because they have no source map entry of their own.
+      // Skips a match that has no source map entry of its own, because it is inside a string or a comment.
       const [, source, sourceLine = 0, sourceColumn] = decodedMappings(trace)[index]?.find(([start]) =>
         start === column
       ) ?? [];
       if (source === undefined) return found;
-      // A package that was bundled itself has its own functions named __require.
+      // Rewrites only calls that are `import` or `require` in the original source. An already bundled package has its
+      // own functions named `__require`.
       const word = found.replace("__", "");
       sourceLines[source] ??= (trace.sourcesContent?.[source] ?? "").split(/\r\n|[\n\r\u2028\u2029]/);
       if (!sourceLines[source][sourceLine]?.startsWith(word, sourceColumn)) return found;
@@ -56,7 +60,10 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
 
 const EXPORTS_ENDING = ".sluice-exports.cjs";
 
-/** Virtual modules with the exports of the modules that have already run. CommonJS keeps their bindings live. */
+/**
+ * Returns virtual modules that re-export the user's already loaded modules. They are CommonJS, which keeps the bindings
+ * live.
+ */
 export function exportModules({ modules }: Linker): Record<string, string> {
   return Object.fromEntries([...modules.keys()].map((path) => [
     path + EXPORTS_ENDING,
@@ -65,8 +72,8 @@ export function exportModules({ modules }: Linker): Record<string, string> {
 }
 
 /**
- * Appends a line to a module's text that registers the module. If the module is already in `modules`, returns a text
- * that refers to it instead.
+ * Transforms a module's source so that it is shared between bundles. A new module gets a last line that registers it. A
+ * module that is already in `modules` is replaced by a re-export of the loaded one.
  */
 export function sharedText(path: string, text: string, modules: Linker["modules"]): string {
   if (isInstalled(path)) return text;

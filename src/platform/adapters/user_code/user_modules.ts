@@ -10,13 +10,16 @@ import { savedText } from "../../../core/text/text_file.ts";
 /** The extensions of the files that {@link moduleText} reads. */
 export const CODE_FILE = /\.([cm]?[jt]sx?|node)$/;
 
-/** The name under which the runtime resolves an import; null for an import that belongs into the bundle. */
+/** Returns the name under which the runtime itself resolves an import, or null if the import must be bundled. */
 export function runtimeName(specifier: string): string | null {
   if (/^(node|bun|npm|jsr|https?):/.test(specifier)) return specifier;
   return isBuiltin(specifier) ? `node:${specifier}` : null;
 }
 
-/** Comments and quoted strings, which stay as they are, or a property of `import.meta`. */
+/**
+ * Matches a property of `import.meta`. It also matches comments and quoted strings, so that the replacement can leave
+ * them unchanged.
+ */
 const META = /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\bimport\.meta\.(\w+)/g;
 
 /** The properties of `import.meta` for a file, in the names of Node, Deno and Bun. */
@@ -25,7 +28,10 @@ export function metaOf(path: string): Readonly<Record<string, string | boolean>>
   return { url: pathToFileURL(path).href, filename: path, path, dirname: folder, dir: folder, main: false };
 }
 
-/** Lets a module find the files beside it, although it runs as a part of a bundle. */
+/**
+ * Replaces `import.meta` properties with the values for the module's own file. The module can then find neighbouring
+ * files although it runs inside a bundle.
+ */
 function withOwnMeta(text: string, path: string): string {
   if (!text.includes("import.meta.")) return text;
   const meta = metaOf(path);
@@ -36,7 +42,8 @@ function withOwnMeta(text: string, path: string): string {
 }
 
 /**
- * Like {@link withOwnMeta}, for the variables of CommonJS. They go on the first line, so that line numbers stay right.
+ * Defines `__dirname` and `__filename` for a module that uses them. They go on the first line, so that line numbers do
+ * not change.
  */
 function withOwnVariables(text: string, path: string): string {
   const variables = Object.entries({ __dirname: dirname(path), __filename: path })
@@ -51,14 +58,14 @@ export function isInstalled(path: string): boolean {
   return /[/\\]node_modules[/\\]/.test(path);
 }
 
-/** True when a module's text seems to export something in the way of CommonJS. */
+/** Returns true if a module's source appears to use CommonJS exports. */
 export function hasCommonJsExports(text: string): boolean {
   return /\bmodule\.exports\b|\bexports\.\w+\s*=|^\s*export\s*=/m.test(text);
 }
 
 /**
- * Marks a user's file with `import` statements as an ES module. Under `"type": "commonjs"`, which `npm init` writes,
- * Rolldown treats a file without exports as CommonJS, and nothing waits for its top-level `await`.
+ * Marks a user's file that has `import` statements as an ES module. Otherwise, with `"type": "commonjs"` (which `npm
+ * init` writes), Rolldown treats a file without exports as CommonJS, and its top-level `await` is not awaited.
  */
 export function withModuleMark(text: string, path: string): string {
   const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);

@@ -12,14 +12,17 @@ import { parseExact, printExact } from "../../../../core/text/exact_json.ts";
 import { fromBase64, toBase64 } from "../../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
 
-/** Parsing more as JSON would keep the broker busy for too long. */
+/** The size limit for parsing a key or value as JSON. Parsing a larger one would block the broker for too long. */
 const MAX_PARSED_BYTES = 4_194_304;
 
 /** How bytes are shown: as text if they are UTF-8, as JSON if they are also valid JSON, or always as base64. */
 export const valueFormats = ["text", "json", "base64"] as const;
 export type ValueFormat = (typeof valueFormats)[number];
 
-/** The bytes of a field or of its base64 variant; null when both are missing or null. */
+/**
+ * Returns the bytes of a field, given as either `value` or `base64`. Returns null if neither is given or `value` is
+ * null.
+ */
 export function bytesOf(
   name: string,
   value: Json | Uint8Array | undefined,
@@ -34,7 +37,7 @@ export function bytesOf(
   if (value === undefined || value === null) return null;
   if (value instanceof Uint8Array) return value;
   const text = typeof value === "string" ? value : printExact(value);
-  // JSON escapes can express characters that UTF-8 cannot encode.
+  // Rejects unpaired surrogates. JSON escapes can express them, but UTF-8 cannot encode them.
   if (!text.isWellFormed()) throw new InvalidValue("holds half of a surrogate pair").inside(name);
   return encodeUtf8(text);
 }
@@ -45,7 +48,9 @@ function base64Bytes(name: string, text: string): Uint8Array {
   return bytes;
 }
 
-/** Bytes as the field `name`, or as its base64 variant when they are not text. */
+/**
+ * Returns an object with `bytes` in the field `name`. Bytes that are not text go into a field with the suffix `Base64`.
+ */
 export function shownBytes(
   name: string,
   bytes: Uint8Array | null,

@@ -1,6 +1,6 @@
 /**
  * The producers of the REST interface: one for each acks setting, shared by all requests. Records that arrive in the
- * same turn of the event loop are sent in one batch per partition, so a thousand requests with one record each cost
+ * same iteration of the event loop go into one batch per partition. So a thousand single-record requests cause only a
  * few appends.
  */
 
@@ -16,7 +16,7 @@ export type AcksName = (typeof acksNames)[number];
 
 const acksOf: Readonly<Record<AcksName, -1 | 0 | 1>> = { all: -1, "1": 1, "0": 0 };
 
-/** Deliberately larger than any request that a broker accepts. */
+/** The producer's size limit for a record. It is deliberately larger than any request that a broker accepts. */
 export const MAX_RECORD_BYTES = 104_857_600;
 
 const options: Partial<ProducerOptions> = {
@@ -32,10 +32,10 @@ const options: Partial<ProducerOptions> = {
   deliveryTimeoutMs: 15_000,
 };
 
-/** A producer that has written to this many topics is replaced, because it keeps state for each. */
+/** A producer is replaced once it has written to more than this many topics, because it keeps state for every topic. */
 const MAX_TOPICS = 1_000;
 
-/** How long records may take to be stored when the node stops, in milliseconds. */
+/** How long shutdown waits for pending records to be stored, in milliseconds. */
 const CLOSE_MS = 1_000;
 
 export class Producers {
@@ -48,14 +48,14 @@ export class Producers {
     this.#createsTopics = createsTopics;
   }
 
-  /** Waits briefly for records that are being stored, and accepts no more. */
+  /** Closes the producers. Waits briefly for pending records, and then aborts the rest. */
   async close(timers: Timers): Promise<void> {
     const producers = [...this.#producers.values()];
     await within(timers, CLOSE_MS, Promise.all(producers.map((one) => one.close())));
     for (const producer of producers) producer.abort();
   }
 
-  /** The producer for an acks setting. */
+  /** Returns the shared producer for an acks setting, and creates it if needed. */
   of(acks: AcksName): Producer {
     let producer = this.#producers.get(acks);
     const isWorn = producer !== undefined && producer.topicCount > MAX_TOPICS && producer.bufferedBytes === 0;

@@ -16,10 +16,13 @@ import type { Destination } from "./schema_writer.ts";
 
 const PREFIX = "/topics/";
 const SUFFIX = "/produce";
-/** For a larger body, processing the body costs more than the routing. */
+/** The largest body that takes the fast path. For a larger body, the routing is only a small part of the cost. */
 const MAX_BYTES = 16_384;
 const NAME = /^[a-zA-Z0-9._-]{1,249}$/;
-/** Deno responds fastest with a single header; responses to POST are not cached anyway (RFC 9110). */
+/**
+ * Sets only one header, because Deno responds fastest that way. `cache-control` is not needed, because responses to
+ * POST are not cached (RFC 9110).
+ */
 const HEADERS: HeadersInit = { "content-type": "application/json" };
 
 const acksByQuery: ReadonlyMap<string, AcksName> = new Map([
@@ -42,7 +45,7 @@ export function produceTarget(url: string): { readonly topic: string; readonly a
   return NAME.test(topic) ? { topic, acks } : null;
 }
 
-/** Handles a request on the fast path, or returns null if it must take the normal route. */
+/** Creates the fast-path handler. The handler returns null for a request that must take the normal route. */
 export function quickProduce(
   rest: RestContext,
 ): NonNullable<App["quick"]> {

@@ -1,4 +1,4 @@
-/** Writes keys and values with the schemas that a request names for them. */
+/** Encodes keys and values with the schemas that the request specifies. */
 
 import { printExact } from "../../../../core/text/exact_json.ts";
 import { runSteps } from "../../../../core/work/runner.ts";
@@ -61,7 +61,7 @@ export const schemaChoice = named(
 );
 export type SchemaChoice = Infer<typeof schemaChoice>;
 
-/** The topic for records, and their sender. */
+/** The target topic of a produce request, and the sender of the request. */
 export interface Destination {
   readonly rest: RestContext;
   readonly sender: Sender;
@@ -71,15 +71,18 @@ export interface Destination {
 /** Encodes a record with its schema. Throws `InvalidValue` when the record does not match. */
 export type Write = (record: NewRecord) => ReadyRecord;
 
-/** Finds the schemas that records name; null when they name none. Rejects with a {@link Problem}. */
+/**
+ * Looks up the schemas that the records specify, and resolves to a function that encodes a record. Returns null if no
+ * record specifies a schema. Rejects with a {@link Problem}.
+ */
 export function writerFor(records: readonly NewRecord[], to: Destination): Promise<Write> | null {
   const hasSchemas = records.some((one) => PARTS.some((part) => choiceOf(one, part) !== undefined));
   return hasSchemas ? openWriter(records, to) : null;
 }
 
 /**
- * The schema to encode with. A record that was read earlier also has a schema field, but there it names the schema that
- * its bytes are already encoded with.
+ * Returns the schema to encode the key or value with. Returns undefined for a record copied from a read response,
+ * because its bytes are already encoded.
  */
 function choiceOf(record: NewRecord, part: RecordPart): SchemaChoice | undefined {
   const decoded = part === "key" ? record.decodedKey : record.decodedValue;
@@ -116,14 +119,14 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
   };
 }
 
-/** The keys and values that are written with a schema, in the order of their records. */
+/** Collects the keys and values that must be encoded with a schema, in record order. */
 function* partsOf(
   records: readonly NewRecord[],
   to: Destination,
 ): Steps<(Unwritten & { record: NewRecord; part: RecordPart })[]> {
   const parts = [];
   const writers = { key: new Map<SchemaChoice, Writer>(), value: new Map<SchemaChoice, Writer>() };
-  /** Records of a body share schemas that have the same text. */
+  /** Caches writers by the JSON text of the schema choice, so that each schema is looked up once per request. */
   const byText = new Map<string, Writer>();
   for (const record of records) {
     for (const part of PARTS) {
@@ -147,7 +150,7 @@ function* partsOf(
   return parts;
 }
 
-/** Refuses fields that contradict the schema of the key or value. */
+/** Rejects a base64 field or a schema header for a key or value that already specifies a schema. */
 function checkAlone(record: NewRecord, part: RecordPart): void {
   if (record[`${part}Base64`] !== undefined) {
     throw new InvalidValue(`conflicts with ${part}Schema; expected ${part} as JSON`).inside(`${part}Base64`);

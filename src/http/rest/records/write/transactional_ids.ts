@@ -4,7 +4,7 @@ export class TransactionalIds {
   readonly #free: string[] = [];
   #made = 0;
 
-  /** `prefix` is unique to this process. */
+  /** `prefix` starts every transactional id, and must be unique to this process. */
   constructor(prefix: string) {
     this.#prefix = prefix;
   }

@@ -111,7 +111,7 @@ async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Pr
   return records;
 }
 
-/** Resolves when all records are committed. Otherwise no record is committed, and it throws the reason. */
+/** Writes all records in one transaction and commits it. On an error, aborts the transaction and rethrows the error. */
 async function storeAll(
   cluster: Cluster,
   records: readonly Addressed[],
