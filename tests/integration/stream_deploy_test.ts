@@ -131,7 +131,7 @@ Deno.test("a program that throws, hangs or takes all memory is named with the re
     assert.deepEqual([...reasons.keys()].sort(), ["eats", "hangs", "throws"]);
   }, 180_000);
   assert.match(reasons.get("throws")!, /^numbers-0 at offset 0: no luck$/);
-  assert.match(reasons.get("hangs")!, /^it ran for 1500 ms without giving others a turn$/);
+  assert.match(reasons.get("hangs")!, /^it ran for 1500 ms without yielding to the event loop$/);
   assert.match(reasons.get("eats")!, /^it took \d+ bytes of memory; allowed are 400000000$/);
   await eventually(async () => assert.ok((await committedRecords(cluster, "results")).length > 0));
 });

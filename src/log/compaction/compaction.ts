@@ -250,7 +250,7 @@ class Compaction {
     if (segment.deleted) throw new Stopped("the segment is being removed");
     const path = segment.path(LOG_SUFFIX);
     throw new Damage(
-      `cannot compact ${this.#log.name}: ${path} holds a batch with ${fault}`,
+      `cannot compact ${this.#log.name}: ${path} has an invalid batch (${fault})`,
       segment.baseOffset,
     );
   }

@@ -87,7 +87,7 @@ export function offsetIndexEntries(bytes: Uint8Array, baseOffset: number): Index
     read: (reader) => ({ offset: baseOffset + reader.readInt32(), position: reader.readInt32() }),
     check: ({ offset, position }, before) => {
       if (offset < baseOffset) return `offset ${offset} is before the segment`;
-      if (position < 0) return `position ${position}`;
+      if (position < 0) return `negative position ${position}`;
       if (before === undefined) return null;
       if (offset <= before.offset) return `offset ${offset} follows ${before.offset}`;
       return position <= before.position ? `position ${position} follows ${before.position}` : null;
@@ -126,7 +126,7 @@ export function txnIndexEntries(bytes: Uint8Array): IndexEntries<TxnIndexEntry> 
     },
     check: ({ version, firstOffset, lastOffset }, before) => {
       if (version !== 0) return `version ${version}, expected 0`;
-      if (firstOffset < 0 || lastOffset < firstOffset) return `offsets ${firstOffset} to ${lastOffset}`;
+      if (firstOffset < 0 || lastOffset < firstOffset) return `invalid offset range ${firstOffset} to ${lastOffset}`;
       return before !== undefined && lastOffset <= before.lastOffset
         ? `last offset ${lastOffset} follows ${before.lastOffset}`
         : null;

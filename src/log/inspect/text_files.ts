@@ -64,7 +64,7 @@ function json(bytes: Uint8Array): TextEntry {
   try {
     value = JSON.parse(text);
   } catch {
-    throw new DecodeError(`read JSON: "${text.slice(0, 80)}"`);
+    throw new DecodeError(`read JSON: invalid syntax in "${text.slice(0, 80)}"`);
   }
   if (value === null || typeof value !== "object" || Array.isArray(value)) {
     throw new DecodeError(`read JSON: invalid content "${text.slice(0, 80)}", expected an object`);

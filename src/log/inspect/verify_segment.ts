@@ -226,7 +226,7 @@ class Verification {
     if (lacksEpochs && this.#epoch === epochs.length - 1 && partitionLeaderEpoch > epoch) return;
     report.damage(
       this.#path,
-      `offset ${baseOffset} has leader epoch ${partitionLeaderEpoch}, but the checkpoint says ${epoch}`,
+      `offset ${baseOffset} has leader epoch ${partitionLeaderEpoch}, but leader-epoch-checkpoint has ${epoch}`,
       position,
     );
   }

@@ -36,7 +36,7 @@ export const queryStoreRoute = route({
   operationId: "queryStore",
   tag: "Streams",
   summary: "Reads committed rows of a store of a stream application",
-  description: "Its running instances respond. The sender needs READ and WRITE for the topic " +
+  description: "The running instances of the application answer the query. The sender needs READ and WRITE for the topic " +
     "`APPLICATION-sluice-queries`. Keys that are not text are given as JSON.",
   params: {
     application: string({
@@ -72,7 +72,7 @@ export const queryStoreRoute = route({
         key: anyJson(),
         value: anyJson(),
         timestamp: integer({}),
-        start: optional(integer({ description: "Of a window, in Unix milliseconds." })),
+        start: optional(integer({ description: "The start of the window, in Unix milliseconds." })),
         end: optional(integer({})),
         instance: string({ description: "The instance that has the row." }),
         partition: integer({}),

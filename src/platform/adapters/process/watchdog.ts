@@ -71,8 +71,8 @@ setInterval(() => {
     sinceMs = processorMs();
   }
   silentMs += intervalMs;
-  if (processorMs() - sinceMs > maxBusyMs) end("it ran for " + maxBusyMs + " ms without giving others a turn");
-  if (silentMs > maxSilenceMs) end("it waited for " + maxSilenceMs + " ms without giving others a turn");
+  if (processorMs() - sinceMs > maxBusyMs) end("it ran for " + maxBusyMs + " ms without yielding to the event loop");
+  if (silentMs > maxSilenceMs) end("it waited for " + maxSilenceMs + " ms without yielding to the event loop");
   const bytes = process.memoryUsage.rss();
   if (bytes > maxMemoryBytes) end("it took " + bytes + " bytes of memory; allowed are " + maxMemoryBytes, "memory");
 }, intervalMs);

@@ -196,7 +196,7 @@ Deno.test("verify: leader epochs that the checkpoint contradicts are found", asy
     changeText(`${directory}/segments-1/leader-epoch-checkpoint`, (text) => text.replace("0 0\n", "1 0\n"));
   });
   assert.equal(other.code, 1);
-  assert.match(other.stdout, /offset 0 has leader epoch 0, but the checkpoint says 1/);
+  assert.match(other.stdout, /offset 0 has leader epoch 0, but leader-epoch-checkpoint has 1/);
   const descending = await verifyAfter((directory) => {
     changeText(`${directory}/trimmed-0/leader-epoch-checkpoint`, (text) => text.replace("2 24", "0 24"));
   });

@@ -38,7 +38,7 @@ export function bytesOf(
   if (value instanceof Uint8Array) return value;
   const text = typeof value === "string" ? value : printExact(value);
   // Rejects unpaired surrogates. JSON escapes can express them, but UTF-8 cannot encode them.
-  if (!text.isWellFormed()) throw new InvalidValue("holds half of a surrogate pair").inside(name);
+  if (!text.isWellFormed()) throw new InvalidValue("contains an unpaired surrogate").inside(name);
   return encodeUtf8(text);
 }
 
