@@ -36,7 +36,8 @@ export const queryStoreRoute = route({
   operationId: "queryStore",
   tag: "Streams",
   summary: "Reads committed rows of a store of a stream application",
-  description: "The running instances of the application answer the query. The sender needs READ and WRITE for the topic " +
+  description:
+    "The running instances of the application answer the query. The sender needs READ and WRITE for the topic " +
     "`APPLICATION-sluice-queries`. Keys that are not text are given as JSON.",
   params: {
     application: string({

@@ -158,7 +158,9 @@ function checkAlone(record: NewRecord, part: RecordPart): void {
   const { headers = [] } = record;
   const names = Array.isArray(headers) ? headers.map(({ key }) => key) : Object.keys(headers);
   if (names.includes(SCHEMA_HEADERS[part])) {
-    throw new InvalidValue(`has ${SCHEMA_HEADERS[part]}, which conflicts with ${part}Schema`).inside("headers");
+    throw new InvalidValue(`has ${SCHEMA_HEADERS[part]}, which conflicts with ${part}Schema`).inside(
+      "headers",
+    );
   }
 }
 

@@ -118,7 +118,12 @@ async function storeAll(
   rest: RestContext,
 ): Promise<RecordResult[]> {
   const transactionalId = rest.transactionalIds.take();
-  const transaction = await Transaction.begin(cluster, { transactionalId, timeoutMs: TIMEOUT_MS });
+  const transaction = await Transaction.begin(cluster, { transactionalId, timeoutMs: TIMEOUT_MS }).catch(
+    (error) => {
+      rest.transactionalIds.giveBack(transactionalId);
+      throw error;
+    },
+  );
   const producer = new Producer(cluster, {
     transaction,
     lingerMs: 0,
