@@ -125,6 +125,8 @@ export class BrokerProcess implements AsyncDisposable {
   readonly dataDir: string;
   /** Further words of the command line, for the next start. */
   args: readonly string[];
+  /** The words that start the program, for the next start. */
+  program: readonly string[];
   /** What it has written to stderr since it was first started. */
   stderr = "";
   readonly #options: BrokerOptions;
@@ -140,6 +142,7 @@ export class BrokerProcess implements AsyncDisposable {
     this.dataDir = options.dataDir ?? temporaryDirectory();
     this.#address = { host: options.host ?? "127.0.0.1", port: options.port ?? freePort() };
     this.args = options.args ?? [];
+    this.program = options.program ?? sluiceProgram();
   }
 
   /** Where clients reach it. */
@@ -165,7 +168,7 @@ export class BrokerProcess implements AsyncDisposable {
 
   /** Starts it, again if it has run before. */
   async start(): Promise<void> {
-    const child = spawnSluice(this.#words(), this.#options);
+    const child = spawnSluice([...this.#options.prefix ?? [], ...this.program, ...this.#words()]);
     this.#child = child;
     const ready = Promise.withResolvers<Ready>();
     const stdout = readLines(child.stdout, (line) => {
@@ -251,12 +254,8 @@ export class BrokerProcess implements AsyncDisposable {
   }
 }
 
-/** Starts the program with these words, its output piped. */
-function spawnSluice(
-  words: readonly string[],
-  { prefix = [], program = sluiceProgram() }: Pick<BrokerOptions, "prefix" | "program"> = {},
-): Deno.ChildProcess {
-  const [command, ...args] = [...prefix, ...program, ...words];
+/** Starts a command line, its output piped. */
+function spawnSluice([command, ...args]: readonly string[]): Deno.ChildProcess {
   const child = new Deno.Command(command!, {
     args,
     clearEnv: true,

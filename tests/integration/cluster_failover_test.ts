@@ -20,6 +20,7 @@ import { readLogs } from "../chaos/read_logs.ts";
 import { overviewOf } from "../harness/cluster_state.ts";
 import { eventually } from "../harness/eventually.ts";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
+import { sluiceProgram } from "../harness/sluice_command.ts";
 
 const TOPIC = "load";
 const PARTITIONS = 6;
@@ -111,6 +112,33 @@ failover("a rolling restart fails no produce and leaves no duplicate", async () 
     }
   });
   assert.ok(Math.min(...gapsMs) < MAX_GAP_MS, `nothing was acknowledged for ${gapsMs.join(", ")} ms`);
+});
+
+const OLD_BINARY = Deno.env.get("SLUICE_OLD_BINARY");
+
+Deno.test({
+  name:
+    "failover: a rolling upgrade from SLUICE_OLD_BINARY loses nothing, although old and new nodes are killed",
+  ...{ ignore: OLD_BINARY === undefined, sanitizeOps: false, sanitizeResources: false },
+  async fn() {
+    await using nodes = await startCluster({ node: () => ({ program: [OLD_BINARY!] }) });
+    await createLoadTopic(nodes);
+    await underLoad(nodes, async (history) => {
+      const replace = async (id: number, how: "stop" | "kill") => {
+        await nodes[how](id);
+        await acknowledged(history, 100);
+        await nodes.start(id);
+        await eventually(() => isWell(nodes));
+        await acknowledged(history, 100);
+      };
+      for (const id of nodes.ids) {
+        nodes.node(id).program = sluiceProgram();
+        await replace(id, "stop");
+        // The partitions of a killed node go to a leader of either release.
+        await replace(id % nodes.ids.length + 1, "kill");
+      }
+    });
+  },
 });
 
 failover("preferred leaders lead again after a restart", async () => {

@@ -126,7 +126,9 @@ export function txnIndexEntries(bytes: Uint8Array): IndexEntries<TxnIndexEntry> 
     },
     check: ({ version, firstOffset, lastOffset }, before) => {
       if (version !== 0) return `version ${version}, expected 0`;
-      if (firstOffset < 0 || lastOffset < firstOffset) return `invalid offset range ${firstOffset} to ${lastOffset}`;
+      if (firstOffset < 0 || lastOffset < firstOffset) {
+        return `invalid offset range ${firstOffset} to ${lastOffset}`;
+      }
       return before !== undefined && lastOffset <= before.lastOffset
         ? `last offset ${lastOffset} follows ${before.lastOffset}`
         : null;
