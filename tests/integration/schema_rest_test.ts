@@ -211,7 +211,7 @@ Deno.test("rest: what does not fit a schema is refused with its place, and nothi
   assert.match(await refused(422, transaction, "/transactions"), /topics\.t\[0\].*id: expected long/);
   assert.match(await refused(422, { valueBase64: "AA==", valueSchema }), /expected value as JSON/);
   const headers = { __value_schema_id: "x" };
-  assert.match(await refused(422, { value, valueSchema, headers }), /beside valueSchema/);
+  assert.match(await refused(422, { value, valueSchema, headers }), /conflicts with valueSchema/);
   assert.match(await refused(422, { value, valueSchema: {} }), /expected id or subject or schema/);
   assert.match(await refused(422, { value, valueSchema: { id: 7 } }), /valueSchema: .*"id":7.* not found/);
   assert.match(await refused(422, { value, valueSchema: { id: 1, version: 2 } }), /not found/);

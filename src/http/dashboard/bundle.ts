@@ -4548,7 +4548,7 @@ var deeds = {
   },
   restart: {
     label: "Restart",
-    effect: "It is stopped in order and started again, as in a rolling upgrade.",
+    effect: "It is shut down cleanly and started again, as in a rolling upgrade.",
     isHarsh: false
   },
   kill: {
@@ -4558,7 +4558,7 @@ var deeds = {
   },
   isolate: {
     label: "Isolate",
-    effect: "Nothing passes between it and the other nodes any more, while clients still reach it. The others fence it; what it led is led elsewhere, and writes to it are refused.",
+    effect: "It is cut off from the other nodes, but clients can still reach it. It is fenced, its partitions get new leaders, and writes to it are rejected.",
     isHarsh: true
   },
   heal: { label: "Heal", effect: "Its connections to the other nodes work again.", isHarsh: false },
@@ -5231,7 +5231,7 @@ function RemoteFailures({ topic: { partitions } }) {
     children: [...failures].map((failure) => /* @__PURE__ */ jsxs(Note, {
       tone: "bad",
       children: [
-        "Remote storage fails, and the disk keeps what is not copied: ",
+        "Remote storage is failing; segments that are not copied yet stay on the local disk: ",
         failure
       ]
     }, failure))
@@ -5331,7 +5331,7 @@ function Followers() {
       { head: "Follows", class: "number", cell: ({ lags }) => count(lags.length) },
       { head: "Behind", class: "number", cell: ({ lags }) => count(lags.filter((lag) => lag > 0).length) },
       { head: "Lag", class: "number", cell: ({ lags }) => count(lags.reduce((sum, lag) => sum + lag, 0)) },
-      { head: "Most of one", class: "number", cell: ({ lags }) => count(Math.max(0, ...lags)) },
+      { head: "Highest lag", class: "number", cell: ({ lags }) => count(Math.max(0, ...lags)) },
       { head: "Logs", class: "number", cell: ({ dataBytes }) => bytes(dataBytes) }
     ]
   });
