@@ -123,4 +123,6 @@ export interface Process {
   cpu(): CpuUse;
   /** Returns a function that releases unused memory of the program's code; null when unsupported. */
   codeRelease?(): (() => void) | null;
+  /** Ends the start-up phase, in which the executable delays just-in-time compilation (see scripts/compile.ts). */
+  endStartUp?(): void;
 }

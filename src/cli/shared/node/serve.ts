@@ -52,6 +52,7 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
   // Ignores a write error, so that the broker keeps running if the parent process has closed standard output.
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   process.tellReady();
+  process.endStartUp?.();
   const endRelease = releaseCodeWhileIdle(process, platform);
   const routes = () => kept?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
   const programs = config.get("stream.deploy.enable") && node.roles.includes("broker")

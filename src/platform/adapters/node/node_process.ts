@@ -17,6 +17,9 @@ import { tellReady } from "../process/service_manager.ts";
 import { makeTemporaryDirectory } from "../disk/temporary_directory.ts";
 import process from "node:process";
 
+/** Older versions of Bun have no JIT policy. */
+type WithBun = { readonly Bun?: { readonly unsafe: { setJITPolicy?(scale: number): void } } };
+
 /** Standard input. It is opened only at the first read, because an open input keeps the process alive. */
 class NodeInput implements InputStream {
   readonly isTerminal: boolean;
@@ -118,6 +121,7 @@ export function nodeProcess(): Process {
     memory: () => memoryOf(process.memoryUsage()),
     cpu: cpuUsed,
     codeRelease: codePagesRelease,
+    endStartUp: () => (globalThis as WithBun).Bun?.unsafe.setJITPolicy?.(1),
   };
 }
 
