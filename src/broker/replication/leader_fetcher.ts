@@ -6,6 +6,7 @@
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
+import { ResponseBuffers } from "../../client/connection/response_buffers.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -47,7 +48,7 @@ export interface FetcherSettings {
 /**
  * The maximum number of Fetch requests in flight: one that waits at the leader, and a second one that ends this wait.
  */
-export const MAX_IN_FLIGHT = 2;
+const MAX_IN_FLIGHT = 2;
 /** How long to wait for a log that is still being truncated. */
 const RETRY_MS = 10;
 /** How often a replica on a nearly full disk checks for free space. */
@@ -57,6 +58,8 @@ export class LeaderFetcher {
   readonly #parts: LeaderFetcherParts;
   readonly #requests: FetchRequests;
   readonly #repairs: LogRepairs;
+  /** Reuse is safe, because the records of a response are appended before the next request is sent. */
+  readonly #buffers = new ResponseBuffers(MAX_IN_FLIGHT);
   /** The followed partitions, by topic id and partition index. */
   readonly #followed = new Map<Uuid, Map<number, FollowedPartition>>();
   #size = 0;
@@ -197,7 +200,7 @@ export class LeaderFetcher {
       ...this.#requests.next(),
     };
     const number = this.#requests.lastNumber;
-    connection.send(fetch, request).then(
+    connection.send(fetch, request, this.#buffers).then(
       (response) => this.#onResponse({ connection, number }, response),
       (error) => this.#onLost(connection, error),
     );

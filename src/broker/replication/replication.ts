@@ -9,7 +9,7 @@ import type { BrokerContext } from "../context.ts";
 import type { Partition } from "../replica/partition.ts";
 import { peerAddress } from "../broker_address.ts";
 import { IsrManager } from "./isr_manager.ts";
-import { type FetcherSettings, LeaderFetcher, MAX_IN_FLIGHT } from "./leader_fetcher.ts";
+import { type FetcherSettings, LeaderFetcher } from "./leader_fetcher.ts";
 import { ReplicaFetchers } from "./replica_fetchers.ts";
 
 /** The services that replication uses. */
@@ -82,9 +82,6 @@ export class Replication {
         softwareVersion,
         requestTimeoutMs: settings.requestTimeoutMs,
         login,
-        // Frames can be reused, because records are appended before the next request is sent and at most two requests
-        // are in progress.
-        reusedFrames: MAX_IN_FLIGHT,
       },
       settings,
     });

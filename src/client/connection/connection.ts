@@ -16,7 +16,7 @@ import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
 import type { VersionRange } from "../../protocol/versions.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import { NotServedError } from "../errors.ts";
-import { FrameReader } from "./frame_reader.ts";
+import { readFrames } from "./frame_reader.ts";
 import { choosesAnother, logIn } from "./log_in.ts";
 
 /** The options of a connection. */
@@ -38,11 +38,6 @@ export interface ClientConnectionOptions {
   readonly timesOutAlone?: boolean;
   /** The SASL login; null or omitted if the broker requires none. */
   readonly login?: ClientLogin | null;
-  /**
-   * If set, large responses reuse this many buffers in rotation. A response's bytes are then valid only until this many
-   * further responses have arrived. If unset, each response has its own buffer.
-   */
-  readonly reusedFrames?: number;
 }
 
 /** How one request is sent. */
@@ -57,11 +52,14 @@ export interface SendOptions {
   readonly noResponse?: boolean;
   /** The approximate size of a large request, so that its buffer need not grow repeatedly. */
   readonly sizeHintBytes?: number;
+  /** Provides the buffer for the response, to which its byte fields refer. By default each response has a new buffer. */
+  readonly allocate?: (length: number) => Uint8Array<ArrayBuffer>;
 }
 
 interface Pending {
   readonly correlationId: number;
   readonly response: Promise<ByteReader>;
+  readonly allocate: SendOptions["allocate"];
   resolve(reader: ByteReader): void;
   reject(error: unknown): void;
 }
@@ -209,7 +207,7 @@ export class ClientConnection {
       await this.#write(frame);
       return null as unknown as Decoded<A["response"]>;
     }
-    const pending = this.#expect(correlationId);
+    const pending = this.#expect(correlationId, options);
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs;
     const timer = this.#options.timers.after(timeoutMs, () => {
       const { host, port } = this.address;
@@ -247,9 +245,9 @@ export class ClientConnection {
     return code === ErrorCode.UNSUPPORTED_VERSION;
   }
 
-  #expect(correlationId: number): Pending {
+  #expect(correlationId: number, { allocate }: SendOptions): Pending {
     const { promise: response, resolve, reject } = Promise.withResolvers<ByteReader>();
-    const pending = { correlationId, response, resolve, reject };
+    const pending = { correlationId, response, allocate, resolve, reject };
     this.#pending.push(pending);
     return pending;
   }
@@ -281,22 +279,22 @@ export class ClientConnection {
     return written;
   }
 
-  async #readAll(): Promise<void> {
-    const { reusedFrames = 0 } = this.#options;
-    const frames = new FrameReader(this.#stream, { maxFrameBytes: MAX_RESPONSE_BYTES, reusedFrames });
-    try {
-      while (!this.closed) {
-        const reader = new ByteReader(await frames.next());
-        const correlationId = reader.readInt32();
-        const pending = this.#pending.shift();
-        if (pending?.correlationId !== correlationId) {
-          pending?.reject(new DecodeError("read response: unexpected response"));
-          throw new DecodeError(`read response: unexpected correlation id ${correlationId}`);
-        }
-        pending.resolve(reader);
-      }
-    } catch (error) {
-      this.close(error);
+  /** Matches responses to their requests until the connection fails or is closed. */
+  #readAll(): Promise<void> {
+    return readFrames(this.#stream, {
+      maxFrameBytes: MAX_RESPONSE_BYTES,
+      allocate: (length) => this.#pending[0]?.allocate?.(length) ?? new Uint8Array(length),
+      onFrame: (frame) => this.#onResponse(new ByteReader(frame)),
+    }).catch((error) => this.close(error));
+  }
+
+  #onResponse(reader: ByteReader): void {
+    const correlationId = reader.readInt32();
+    const pending = this.#pending.shift();
+    if (pending?.correlationId !== correlationId) {
+      pending?.reject(new DecodeError("read response: unexpected response"));
+      throw new DecodeError(`read response: unexpected correlation id ${correlationId}`);
     }
+    pending.resolve(reader);
   }
 }

@@ -1,110 +1,131 @@
-/**
- * Reads the response frames of a connection. Small frames need few reads, and large frames are read directly into their
- * own buffer.
- */
+/** Splits the stream of a connection into response frames. Each byte is copied once, into the buffer of its frame. */
 
 import { DecodeError } from "../../core/errors.ts";
 import { type Connection, NetworkError } from "../../platform/network/network.ts";
 
-/** The size of the read-ahead buffer. */
+/** The size of the read-ahead buffer, for networks that do not deliver chunks. */
 const BUFFER_BYTES = 32 * 1024;
 /**
  * Upper limit of memory that is allocated just because a frame's length field asks for it. Beyond that, the buffer
  * grows only as bytes arrive.
  */
 const TRUSTED_BYTES = 4 * 1024 * 1024;
-/** Frames of this size and more may reuse the buffer of an earlier one. */
-const LARGE_FRAME_BYTES = 64 * 1024;
+/** Larger chunks are freed at once. The garbage collector would free them much later, outside the CPU cache. */
+const FREED_BYTES = 2048;
+const LENGTH_BYTES = 4;
 
-/** The options of a frame reader. */
-export interface FrameReaderOptions {
+/** Receives the frames of a stream. */
+export interface FrameReceiver {
   /** The longest frame that is accepted. */
   readonly maxFrameBytes: number;
-  /**
-   * If above 0, large frames reuse this many buffers in rotation. A frame's bytes are then valid only until that many
-   * further frames have arrived. With the default of 0, each frame has its own buffer.
-   */
-  readonly reusedFrames?: number;
+  /** Returns a buffer of exactly `length` bytes for the next frame. */
+  allocate(length: number): Uint8Array<ArrayBuffer>;
+  /** Called with the content of each frame. If it throws, reading ends with that error. */
+  onFrame(frame: Uint8Array<ArrayBuffer>): void;
 }
 
-export class FrameReader {
-  readonly #stream: Connection;
-  readonly #maxFrameBytes: number;
-  readonly #buffer = new Uint8Array(BUFFER_BYTES);
-  #from = 0;
-  #to = 0;
-  #hasRead = false;
-  /** Buffers for large frames, the least recently used first. */
-  readonly #reused: Uint8Array<ArrayBuffer>[];
+/**
+ * Reads frames until the stream fails. Rejects with `NetworkError` when the stream ends, and with `DecodeError` for an
+ * invalid length.
+ */
+export async function readFrames(stream: Connection, receiver: FrameReceiver): Promise<never> {
+  const frames = new FrameAssembler(receiver);
+  if (stream.takeChunks === undefined) await readInto(stream, frames);
+  else await readChunks(stream, frames);
+  // Brokers respond to the first request of every accepted client, even before its login. So silence is worth a mention.
+  const when = frames.hasRead ? "" : " without a response";
+  throw new NetworkError("reset", `the server closed the connection${when}`);
+}
 
-  constructor(stream: Connection, { maxFrameBytes, reusedFrames = 0 }: FrameReaderOptions) {
-    this.#stream = stream;
-    this.#maxFrameBytes = maxFrameBytes;
-    this.#reused = Array.from({ length: reusedFrames }, () => new Uint8Array(0));
+/** Handles each chunk in the turn of the event loop in which it arrives. */
+async function readChunks(stream: Connection, frames: FrameAssembler): Promise<void> {
+  let failure: unknown;
+  const hasFailed = await stream.takeChunks!((chunk) => {
+    try {
+      frames.accept(chunk, chunk.length);
+      if (chunk.length > FREED_BYTES) chunk.buffer.transfer(0);
+      return true;
+    } catch (error) {
+      failure = error;
+      return false;
+    }
+  });
+  if (hasFailed) throw failure;
+}
+
+/** Reads small frames through a read-ahead buffer, and the rest of a started frame directly into its own buffer. */
+async function readInto(stream: Connection, frames: FrameAssembler): Promise<void> {
+  const buffer = new Uint8Array(BUFFER_BYTES);
+  while (true) {
+    const space = frames.space();
+    const count = await stream.read(space ?? buffer);
+    if (count === 0) return;
+    if (space === null) frames.accept(buffer, count);
+    else frames.onFilled(count);
+  }
+}
+
+class FrameAssembler {
+  hasRead = false;
+  readonly #receiver: FrameReceiver;
+  /** The length of the current frame, and the number of bytes of that field that have arrived. */
+  #length = 0;
+  #lengthBytes = 0;
+  /** The buffer of the current frame; null until its length is known. */
+  #frame: Uint8Array<ArrayBuffer> | null = null;
+  #filled = 0;
+
+  constructor(receiver: FrameReceiver) {
+    this.#receiver = receiver;
   }
 
-  /**
-   * The content of the next frame, in a buffer of its own unless buffers are reused. Rejects with `NetworkError` when
-   * the stream ends and with `DecodeError` for an invalid length.
-   */
-  async next(): Promise<Uint8Array<ArrayBuffer>> {
-    while (this.#to - this.#from < 4) await this.#fill();
-    const at = this.#from;
-    const buffer = this.#buffer;
-    const length = (buffer[at]! << 24) | (buffer[at + 1]! << 16) | (buffer[at + 2]! << 8) | buffer[at + 3]!;
+  /** Copies the next `count` bytes of the stream from the start of `bytes`. */
+  accept(bytes: Uint8Array, count: number): void {
+    this.hasRead = true;
+    for (let at = 0; at < count;) {
+      if (this.#frame === null) {
+        this.#length = this.#length << 8 | bytes[at++]!;
+        if (++this.#lengthBytes === LENGTH_BYTES) this.#begin();
+        continue;
+      }
+      const frame = this.#withSpace(this.#frame);
+      const part = Math.min(count - at, frame.length - this.#filled);
+      frame.set(bytes.subarray(at, at += part), this.#filled);
+      this.onFilled(part);
+    }
+  }
+
+  /** Returns the buffer for the next bytes of the current frame; null between two frames. */
+  space(): Uint8Array | null {
+    return this.#frame === null ? null : this.#withSpace(this.#frame).subarray(this.#filled);
+  }
+
+  /** Called when `count` more bytes are in the buffer of the current frame. */
+  onFilled(count: number): void {
+    this.#filled += count;
+    if (this.#filled < this.#length) return;
+    const frame = this.#frame!;
+    this.#frame = null;
+    this.#length = this.#lengthBytes = this.#filled = 0;
+    this.#receiver.onFrame(frame);
+  }
+
+  #begin(): void {
+    const length = this.#length;
+    const { maxFrameBytes } = this.#receiver;
     // A TLS listener responds to plain text with a TLS alert of version 3.x, which begins with these bytes.
     if (length >>> 16 === 0x1503) throw new NetworkError("tls", "read response: the server expects TLS");
-    if (length < 4 || length > this.#maxFrameBytes) {
-      throw new DecodeError(`read response: invalid length ${length}; expected 4 to ${this.#maxFrameBytes}`);
+    if (length < 4 || length > maxFrameBytes) {
+      throw new DecodeError(`read response: invalid length ${length}; expected 4 to ${maxFrameBytes}`);
     }
-    this.#from += 4;
-    return await this.#take(length);
+    this.#frame = this.#receiver.allocate(Math.min(length, TRUSTED_BYTES));
   }
 
-  async #take(length: number): Promise<Uint8Array<ArrayBuffer>> {
-    const buffered = Math.min(length, this.#to - this.#from);
-    let frame = this.#memory(Math.min(length, Math.max(TRUSTED_BYTES, buffered)));
-    frame.set(this.#buffer.subarray(this.#from, this.#from + buffered));
-    this.#from += buffered;
-    for (let filled = buffered; filled < length;) {
-      if (filled === frame.length) frame = grown(frame, Math.min(length, filled * 2));
-      const count = await this.#stream.read(frame.subarray(filled));
-      if (count === 0) throw this.#endOfStream();
-      filled += count;
-    }
-    return frame;
+  /** Returns the buffer of the current frame, after doubling it if it is full. */
+  #withSpace(frame: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
+    if (this.#filled < frame.length) return frame;
+    const larger = this.#frame = new Uint8Array(Math.min(this.#length, frame.length * 2));
+    larger.set(frame);
+    return larger;
   }
-
-  #memory(length: number): Uint8Array<ArrayBuffer> {
-    if (this.#reused.length === 0 || length < LARGE_FRAME_BYTES) return new Uint8Array(length);
-    let memory = this.#reused.shift()!;
-    if (memory.length < length) memory = new Uint8Array(2 ** Math.ceil(Math.log2(length)));
-    this.#reused.push(memory);
-    return memory.subarray(0, length);
-  }
-
-  async #fill(): Promise<void> {
-    this.#buffer.copyWithin(0, this.#from, this.#to);
-    this.#to -= this.#from;
-    this.#from = 0;
-    const count = await this.#stream.read(this.#buffer.subarray(this.#to));
-    if (count === 0) throw this.#endOfStream();
-    this.#to += count;
-    this.#hasRead = true;
-  }
-
-  /**
-   * Creates the error for a closed connection. The message says whether the server never responded at all. That means
-   * it rejected the client, because brokers answer the first request even before a login.
-   */
-  #endOfStream(): NetworkError {
-    const when = this.#hasRead ? "" : " without a response";
-    return new NetworkError("reset", `the server closed the connection${when}`);
-  }
-}
-
-function grown(bytes: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
-  const larger = new Uint8Array(length);
-  larger.set(bytes);
-  return larger;
 }

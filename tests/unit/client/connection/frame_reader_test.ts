@@ -1,14 +1,21 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { FrameReader } from "../../../../src/client/connection/frame_reader.ts";
+import { readFrames } from "../../../../src/client/connection/frame_reader.ts";
 import { DecodeError } from "../../../../src/core/errors.ts";
 import { type Connection, NetworkError } from "../../../../src/platform/network/network.ts";
 
 /** A connection whose reads give the bytes in parts of these sizes, over and over. */
-function streamOf(bytes: Uint8Array, parts: readonly number[]): Connection {
+function streamOf(bytes: Uint8Array, parts: readonly number[], hasChunks: boolean): Connection {
   let at = 0;
   let turn = 0;
+  const takeChunks: Connection["takeChunks"] = (take) => {
+    while (at < bytes.length) {
+      if (!take(bytes.slice(at, at += parts[turn++ % parts.length]!))) return Promise.resolve(true);
+    }
+    return Promise.resolve(false);
+  };
   return {
+    ...hasChunks ? { takeChunks } : {},
     read(target: Uint8Array) {
       const part = bytes.subarray(at, at + Math.min(parts[turn++ % parts.length]!, target.length));
       target.set(part);
@@ -29,62 +36,62 @@ function framed(frames: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-Deno.test("frames are the same however their bytes arrive", async () => {
-  const frame = fc.uint8Array({ minLength: 4, maxLength: 60 });
-  const parts = fc.array(fc.integer({ min: 1, max: 70 }), { minLength: 1, maxLength: 5 });
-  await fc.assert(fc.asyncProperty(fc.array(frame), parts, async (frames, sizes) => {
-    const reader = new FrameReader(streamOf(framed(frames), sizes), { maxFrameBytes: 1000 });
-    for (const expected of frames) assert.deepEqual(await reader.next(), expected);
-    await assert.rejects(reader.next(), NetworkError);
-  }));
-});
-
-Deno.test("a frame larger than every buffer arrives whole", async () => {
-  const large = new Uint8Array(9_000_000).map((_, index) => index * 7);
-  const reader = new FrameReader(
-    streamOf(framed([large, Uint8Array.of(1, 2, 3, 4)]), [1_000_000]),
-    { maxFrameBytes: 10_000_000 },
-  );
-  assert.equal(isSame(await reader.next(), large), true);
-  assert.deepEqual(await reader.next(), Uint8Array.of(1, 2, 3, 4));
-});
+/** Reads a whole stream, and returns its frames and the error that ended it. */
+async function framesOf(stream: Connection, maxFrameBytes = 1000) {
+  const frames: Uint8Array[] = [];
+  const allocated: number[] = [];
+  const error = await readFrames(stream, {
+    maxFrameBytes,
+    allocate: (length) => (allocated.push(length), new Uint8Array(length)),
+    onFrame: (frame) => void frames.push(frame),
+  }).catch((error: unknown) => error);
+  return { frames, allocated, error };
+}
 
 /** `deepEqual` takes long for millions of bytes. */
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
 
-Deno.test("a length that cannot be right is refused before memory is taken for it", async () => {
-  for (const length of [-1, 0, 3, 1001, 0x7fffffff]) {
-    const bytes = new Uint8Array(20);
-    new DataView(bytes.buffer).setInt32(0, length);
-    await assert.rejects(
-      new FrameReader(streamOf(bytes, [20]), { maxFrameBytes: 1000 }).next(),
-      DecodeError,
-      String(length),
-    );
-  }
-});
+for (const hasChunks of [false, true]) {
+  const how = hasChunks ? "in chunks" : "by reads";
 
-Deno.test("a stream that ends inside a frame is a lost connection", async () => {
-  for (const end of [2, 4, 9]) {
-    const bytes = framed([new Uint8Array(10)]).subarray(0, end);
-    await assert.rejects(
-      new FrameReader(streamOf(bytes, [3]), { maxFrameBytes: 1000 }).next(),
-      NetworkError,
-      String(end),
-    );
-  }
-});
+  Deno.test(`frames are the same however their bytes arrive, ${how}`, async () => {
+    const frame = fc.uint8Array({ minLength: 4, maxLength: 60 });
+    const parts = fc.array(fc.integer({ min: 1, max: 70 }), { minLength: 1, maxLength: 5 });
+    await fc.assert(fc.asyncProperty(fc.array(frame), parts, async (expected, sizes) => {
+      const { frames, error } = await framesOf(streamOf(framed(expected), sizes, hasChunks));
+      assert.deepEqual(frames, expected);
+      assert.ok(error instanceof NetworkError);
+    }));
+  });
 
-Deno.test("memory of large frames is used again, but not before as many others have come", async () => {
-  const large = (fill: number) => new Uint8Array(100_000).fill(fill);
-  const stream = streamOf(framed([large(1), large(2), new Uint8Array(8).fill(3), large(4)]), [70_000]);
-  const reader = new FrameReader(stream, { maxFrameBytes: 1e6, reusedFrames: 2 });
-  const [first, second, small] = [await reader.next(), await reader.next(), await reader.next()];
-  assert.deepEqual([first, second].map((frame) => frame.every((byte) => byte === frame[0])), [true, true]);
-  assert.deepEqual([first[0], second[0]], [1, 2]);
-  const last = await reader.next();
-  assert.equal(last.buffer, first.buffer);
-  assert.deepEqual([second[0], small[0], last[0]], [2, 3, 4]);
-});
+  Deno.test(`a frame larger than every buffer arrives whole, ${how}`, async () => {
+    const large = new Uint8Array(9_000_000).map((_, index) => index * 7);
+    const stream = streamOf(framed([large, Uint8Array.of(1, 2, 3, 4)]), [1_000_000], hasChunks);
+    const { frames, allocated } = await framesOf(stream, 10_000_000);
+    assert.equal(isSame(frames[0]!, large), true);
+    assert.deepEqual(frames.slice(1), [Uint8Array.of(1, 2, 3, 4)]);
+    assert.deepEqual(allocated, [4 * 1024 * 1024, 4]);
+  });
+
+  Deno.test(`an invalid length is refused before memory is taken for it, ${how}`, async () => {
+    for (const length of [-1, 0, 3, 1001, 0x7fffffff]) {
+      const bytes = new Uint8Array(20);
+      new DataView(bytes.buffer).setInt32(0, length);
+      const { allocated, error } = await framesOf(streamOf(bytes, [20], hasChunks));
+      assert.ok(error instanceof DecodeError, String(length));
+      assert.deepEqual(allocated, []);
+    }
+  });
+
+  Deno.test(`a stream that ends inside a frame is a lost connection, ${how}`, async () => {
+    for (const end of [2, 4, 9]) {
+      const { frames, error } = await framesOf(
+        streamOf(framed([new Uint8Array(10)]).subarray(0, end), [3], hasChunks),
+      );
+      assert.ok(error instanceof NetworkError, String(end));
+      assert.deepEqual(frames, []);
+    }
+  });
+}

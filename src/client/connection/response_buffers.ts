@@ -1,0 +1,18 @@
+/** Buffers that the responses of one connection reuse in rotation, so that they create no large garbage. */
+export class ResponseBuffers {
+  readonly #buffers: Uint8Array<ArrayBuffer>[];
+  #next = 0;
+
+  /** The bytes of a response stay valid until `count` further responses have begun to arrive. */
+  constructor(count: number) {
+    this.#buffers = Array.from({ length: count }, () => new Uint8Array(0));
+  }
+
+  readonly allocate = (length: number): Uint8Array<ArrayBuffer> => {
+    const index = this.#next = (this.#next + 1) % this.#buffers.length;
+    if (this.#buffers[index]!.length < length) {
+      this.#buffers[index] = new Uint8Array(2 ** Math.ceil(Math.log2(length)));
+    }
+    return this.#buffers[index]!.subarray(0, length);
+  };
+}
