@@ -184,8 +184,8 @@ export class LogFlusher {
   async #run(): Promise<void> {
     let isSynced = false;
     try {
-      // Waits for one microtask, so that other callers in the same synchronous run can share this sync.
-      await Promise.resolve();
+      // Waits for the next turn of the event loop, so that all requests that have arrived by then share one sync.
+      await this.#context.timers.yield(true);
       if (this.#isStopped) return;
       const generation = this.#generation;
       const sealed = [...this.#sealed];
