@@ -13,7 +13,7 @@ declare function globalTable<V, K = string>(topic: string, options?: StoreOption
 
 type SerdeName = keyof NamedTypes;
 
-/** The types that the names of serdes stand for. */
+/** Maps the name of each built-in serde to its TypeScript type. */
 interface NamedTypes {
   readonly json: unknown;
   /** JSON whose integers from 2^53 on are read as `bigint`. */
@@ -56,17 +56,21 @@ interface SerdeOptions<K, V> {
   readonly value?: SerdeOf<V>;
 }
 
-/** A serde of T, or the name of one. JSON can be any type that the program declares. */
+/** A serde for `T`, or the name of a built-in serde. "json" is allowed for any `T`. */
 type SerdeOf<T> = Serde<T> | Serde<NonNullable<T>> | NameFor<T>;
 
-/** A serde never gets null, which is a missing key or a tombstone. */
+/** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
 interface Serde<T> {
   serialize(value: T, topic: string): Uint8Array;
   /**
-   * Throws for bytes that this serde cannot have written. The bytes may be a view that is valid only during the call.
+   * Deserializes a key or value, and throws if the bytes are invalid. The bytes may be a view that is valid only during
+   * the call.
    */
   deserialize(bytes: Uint8Array, topic: string, headers?: readonly Header[]): T;
-  /** Resolves when the schema that the bytes need has been read; null when none is needed. */
+  /**
+   * Starts loading the schema that is needed to deserialize `bytes`. Returns a promise to wait for, or null if nothing
+   * needs loading.
+   */
   readonly beforeReading?: (
     bytes: Uint8Array,
     topic: string,
@@ -75,9 +79,9 @@ interface Serde<T> {
   readonly beforeWriting?: ((topic: string) => Promise<void> | null) | undefined;
   /** The serde for stores and internal topics, if it differs from this one. */
   readonly inner?: Serde<T>;
-  /** Set where a schema of the registry writes the keys or values of topics. */
+  /** Set if the serde uses a schema from the registry. It selects the schema for writing. */
   readonly schema?: SchemaChoice;
-  /** The part of the key that chooses the partition, if it is not the whole key. */
+  /** Returns the bytes that determine the partition of `key`. Needed only if they differ from the serialized key. */
   partitionKey?(key: T, topic: string): Uint8Array;
 }
 
@@ -91,13 +95,16 @@ interface Header {
  * schema.
  */
 interface SchemaChoice {
-  /** The subject whose newest version at the program's start is used; `TOPIC-value` or `TOPIC-key` by default. */
+  /**
+   * The subject to write with; `TOPIC-value` or `TOPIC-key` by default. The program uses the version that is the latest
+   * when it starts.
+   */
   readonly subject?: string;
-  /** The name of a Protobuf message that is not the first one of its schema. */
+  /** The name of the Protobuf message to write. By default, the first message of the schema. */
   readonly message?: string;
 }
 
-/** The names of the serdes for a type. All names are allowed while the compiler has not inferred the type yet. */
+/** The names of the built-in serdes that fit the type `T`. All names are allowed if `T` is not known. */
 type NameFor<T> = unknown extends T ? SerdeName
   :
     | "json"
@@ -255,7 +262,7 @@ declare class KStream<K, V> {
 }
 
 interface AsyncOptions {
-  /** How many records may wait at a time; 16 by default. */
+  /** The maximum number of calls in progress at a time; 16 by default. */
   readonly concurrency?: number;
   /** How long a call may take before its record fails. The default and maximum is 3/4 of the transaction timeout. */
   readonly timeout?: Duration;
@@ -567,7 +574,7 @@ declare class GroupedTable<K, V> {
 
 /** How long changes are held back, and what happens when there are too many of them. */
 interface Suppressed {
-  /** Until the window of a key is closed, or for a time. */
+  /** Whether a change is held until its window closes, or until a time limit passes. */
   readonly until: "windowCloses" | "timeLimit";
   readonly ms: number;
   readonly maxRecords: number;
@@ -784,7 +791,7 @@ declare function windowStore<V, K = string>(
  */
 declare function untilTimeLimit(limit: Duration, options?: BufferOptions): Suppressed;
 
-/** How many changes may wait; no limit when left out. */
+/** Limits for the buffer of suppressed changes. An omitted limit means unlimited. */
 interface BufferOptions {
   readonly maxRecords?: number;
   readonly maxBytes?: number;
@@ -824,13 +831,18 @@ declare function unlimited(options?: {
 /** A serde that writes keys or values with a schema of the registry, and reads data that were written with a schema. */
 declare function schema<T = unknown>(choice?: SchemaChoice): Serde<T>;
 
-/** The committed rows of a store, from all instances. Lists have at most `limit` rows, 1,000 by default. */
+/**
+ * Queries the committed rows of a store across all instances. Methods that return lists return at most `limit` rows,
+ * 1,000 by default.
+ */
 interface QueriedStore<V, K> {
-  /** For a store with a history, `asOfMs` is the time to look at. */
+  /**
+   * Returns the value of `key`, or null. For a versioned store, `asOfMs` selects the value that was valid at that time.
+   */
   get(key: K, options?: {
     readonly asOfMs?: number;
   }): Promise<V | null>;
-  /** The rows from one key to another, both included, in the order of the bytes of their keys. */
+  /** Returns the rows with keys from `from` to `to`, both inclusive, sorted by the bytes of their keys. */
   range(options?: {
     readonly from?: K;
     readonly to?: K;
@@ -869,7 +881,7 @@ interface RunningStream {
   readonly tasks: readonly string[];
   /** How many records have come too late for this instance. */
   readonly lateRecords: number;
-  /** Returns a function that removes the listener. */
+  /** Adds a listener for `event`. Returns a function that removes the listener. */
   on<Name extends keyof StreamEvents>(event: Name, listener: (value: StreamEvents[Name]) => void): () => void;
   store<V = unknown, K = string>(name: string): QueriedStore<V, K>;
   /** Commits, leaves the group and closes all connections and files. */
@@ -889,15 +901,18 @@ interface StreamEvents {
 }
 
 /**
- * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
- * import("./app.ts")`. Resolves when the instance has joined its group, and rejects when it cannot start.
+ * Starts a stream program in this process. `declare` is a function that calls `stream` and `table`, or `() =>
+ * import("./app.ts")`. Resolves when the instance has joined its group, and rejects if it cannot start.
  */
 declare function start(declare: () => unknown, options: StartOptions): Promise<RunningStream>;
 
-/** The options have the meaning of the flags of `sluice stream run`. */
+/** The options of `start`. Each has the same meaning as the matching flag of `sluice stream run`. */
 interface StartOptions {
   readonly applicationId: string;
-  /** Brokers as `HOST:PORT`; otherwise those of SLUICE_BOOTSTRAP, or 127.0.0.1:9092. */
+  /**
+   * The bootstrap brokers, as `HOST:PORT`. Defaults to the environment variable SLUICE_BOOTSTRAP, or else to
+   * 127.0.0.1:9092.
+   */
   readonly bootstrap?: string | readonly string[];
   readonly guarantee?: "exactly-once" | "at-least-once";
   readonly deadLetterTopic?: string;
@@ -911,18 +926,18 @@ interface StartOptions {
   readonly registry?: string;
   /** The name of this instance in the results of queries, such as its URL; `HOST/PID` unless set. */
   readonly instanceName?: string;
-  /** Kafka's client configs, those for TLS and logins included. */
+  /** Kafka client configs, including those for TLS and authentication. */
   readonly configs?: Readonly<Record<string, string | number | boolean>>;
 }
 
 /**
- * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
- * import("./app.ts")`.
+ * Starts a stream program for a test, without a broker. `declare` is a function that calls `stream` and `table`, or `()
+ * => import("./app.ts")`.
  */
 declare function testStream(declare: () => unknown, options?: TestOptions): Promise<StreamTest>;
 
 interface TestOptions {
-  /** Names the internal topics. */
+  /** The application id, which is used in the names of internal topics; "test" by default. */
   readonly applicationId?: string;
   /** The initial time of the clock, in milliseconds since 1970. */
   readonly startMs?: number;
@@ -931,7 +946,7 @@ interface TestOptions {
 }
 
 interface StreamTest {
-  /** How many records have come too late for a window, a join or a history. */
+  /** The number of records that arrived too late for a window, a join or a versioned table. */
   readonly lateRecords: number;
   /** The distinct warnings so far, such as for a null key or a rounded integer. */
   readonly warnings: readonly string[];
@@ -945,11 +960,11 @@ interface StreamTest {
 
 /** A record for a topic that the program reads. */
 interface TestInput {
-  /** None when left out. */
+  /** The record's key; null if omitted. */
   readonly key?: unknown;
-  /** Null is a tombstone. */
+  /** The record's value. Null sends a tombstone. */
   readonly value: unknown;
-  /** Milliseconds since 1970; the time of the test when left out. */
+  /** The record's timestamp in milliseconds since 1970. Defaults to the current time of the test's clock. */
   readonly timestamp?: number;
   readonly headers?: readonly Header[];
 }

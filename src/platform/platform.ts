@@ -33,13 +33,16 @@ export interface Timers {
   /** Resolves after `delayMs` milliseconds. */
   sleep(delayMs: number): Promise<void>;
   /**
-   * Resolves in a later turn of the event loop, after pending I/O. Long work calls it between its steps. With
-   * `isShort`, the caller may resume before long work does.
+   * Resolves in a later iteration of the event loop, after pending I/O. Long tasks call it between their steps. With
+   * `isShort`, the caller may resume ahead of the long tasks that are waiting.
    */
   yield(isShort?: boolean): Promise<void>;
-  /** Records how long the turns of the event loop take. */
+  /** Records the duration of each iteration of the event loop. */
   readonly turns?: Turns;
-  /** Only in simulations, where computing takes no time: reports an amount of work, and returns its duration in ms. */
+  /**
+   * Reports an amount of work and returns its simulated duration in ms. Exists only in simulations, where computing
+   * takes no time.
+   */
   work?(things: number): number;
 }
 
@@ -60,21 +63,21 @@ export interface Platform {
   readonly random: Random;
   readonly disk: Disk;
   readonly network: Network;
-  /** The address of the host with that name; null when it has none. Absent where hosts have no names. */
+  /** Resolves a host name to an address; null if the name has no address. Absent on platforms without host names. */
   lookUp?(name: string): Promise<string | null>;
-  /** Absent where there are no datagrams. */
+  /** Datagram sockets. Absent on platforms that do not support them. */
   readonly datagrams?: Datagrams;
-  /** Absent where the network speaks no TLS. */
+  /** TLS support. Absent on platforms whose network does not support TLS. */
   readonly tls?: Tls;
-  /** Absent in the simulator. */
+  /** HTTP support. Absent in the simulator. */
   readonly http?: Http;
   /**
-   * Starts the command `sluice` with these arguments, also when a node runs inside another program. Absent in the
-   * simulator, and where this process may not start others.
+   * Starts the `sluice` command as a child process with `args`. This also works when the node is embedded in another
+   * program. Absent in the simulator, and if this process may not start child processes.
    */
   readonly startHelper?: (args: readonly string[]) => ChildProcess;
-  /** Absent in the simulator. */
+  /** The AWS providers of the platform. Absent in the simulator. */
   readonly aws?: AwsProviders;
-  /** Loads the embedded database of the runtime; null or absent where there is none. */
+  /** Loads the runtime's embedded database. If the runtime has none, the method is absent or resolves with null. */
   databases?(): Promise<OpenDatabase | null>;
 }

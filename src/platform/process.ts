@@ -1,11 +1,11 @@
-/** The process of Sluice: the parts that the command line needs and a node does not. */
+/** The interface to the operating system process. The command line needs it, but a node does not. */
 
-/** The reader of a stream has gone, as in `sluice consume ... | head`. */
+/** Thrown when the reader of an output stream has closed the pipe, as in `sluice consume ... | head`. */
 export class BrokenPipeError extends Error {
   override readonly name = "BrokenPipeError";
 }
 
-/** An input stream. Reads fail with `DiskError`, as when it is a directory. */
+/** An input stream. A failed read rejects with `DiskError`, for example if the input is a directory. */
 export interface InputStream {
   readonly isTerminal: boolean;
   /** Reads at least one byte into `target`; returns how many, or 0 at the end. */
@@ -25,11 +25,11 @@ export interface InputStream {
 /** An output stream. */
 export interface OutputStream {
   readonly isTerminal: boolean;
-  /** The current width of the terminal in characters; null when it is not one. */
+  /** Returns the current width of the terminal in characters; null if the stream is not a terminal. */
   columns(): number | null;
   /**
-   * Writes all of `bytes`, in the order of the calls; fails with {@link BrokenPipeError} when the reader has gone, and
-   * with `DiskError` when they cannot be written, as on a full disk.
+   * Writes all of `bytes`, in call order. Rejects with {@link BrokenPipeError} if the reader has closed the pipe.
+   * Rejects with `DiskError` if the write fails, for example on a full disk.
    */
   write(bytes: Uint8Array): Promise<void>;
   /** Writes all of `bytes` synchronously, for the last message of a process; failures are ignored. */
@@ -41,7 +41,7 @@ export type Signal = "SIGINT" | "SIGTERM" | "SIGHUP";
 
 /** The current memory use of the process, in bytes. */
 export interface MemoryUse {
-  /** Physical memory, everything included. */
+  /** The total physical memory that the process uses (resident set size). */
   readonly residentBytes: number;
   readonly heapUsedBytes: number;
   readonly heapTotalBytes: number;
@@ -61,16 +61,16 @@ export type ChildSignal = "SIGTERM" | "SIGKILL" | "SIGSTOP" | "SIGCONT";
 /** A child process. */
 export interface ChildProcess {
   readonly pid: number;
-  /** Its output, which must be read, because a full pipe blocks the process. */
+  /** The child's output. The caller must read it, because a full pipe blocks the child. */
   readonly stdout: Pick<InputStream, "read">;
   readonly stderr: Pick<InputStream, "read">;
-  /** Resolves with its exit code, or 128 plus the number of the signal that ended it. */
+  /** Resolves with the child's exit code, or with 128 plus the signal number if a signal ended the child. */
   readonly ended: Promise<number>;
   /**
    * Writes to the child's standard input. Errors are ignored, because {@link ended} reports when the child has exited.
    */
   write(bytes: Uint8Array): Promise<void>;
-  /** Does nothing when it has ended. Throws for SIGSTOP and SIGCONT on Windows. */
+  /** Sends a signal to the child; does nothing if the child has exited. Throws for SIGSTOP and SIGCONT on Windows. */
   signal(signal: ChildSignal): void;
 }
 
@@ -83,17 +83,20 @@ export interface Process {
   readonly stdin: InputStream;
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;
-  /** A variable of the environment; undefined when it is not set. */
+  /** Returns the value of an environment variable; undefined if it is not set. */
   env(name: string): string | undefined;
-  /** Every variable of the environment. */
+  /** Returns all environment variables. */
   environment(): Readonly<Record<string, string>>;
   /** Notifies the service manager, such as systemd, that the node is ready; does nothing without one. */
   tellReady(): void;
-  /** Ends the process at once. Writes that have not resolved may be lost. */
+  /** Exits the process at once. Pending writes may be lost. */
   exit(code: number): never;
   /** Whether the process continues when its terminal is closed, as after nohup(1). */
   readonly outlivesTerminal: boolean;
-  /** Handles `signal` with `handler` instead of the system's default; returns a function that ends this. */
+  /**
+   * Handles `signal` with `handler` instead of the system's default action. Returns a function that removes the
+   * handler.
+   */
   onSignal(signal: Signal, handler: () => void): () => void;
   /** Calls `handler` for uncaught errors, instead of ending the process. */
   onUncaught(handler: (error: unknown) => void): void;
@@ -109,13 +112,13 @@ export interface Process {
   ): ChildProcess;
   /** How many processor cores this process may use. */
   processors(): number;
-  /** Shows a long text in the user's pager; false when there is none and nothing was shown. */
+  /** Shows a long text in the user's pager. Resolves with false, and shows nothing, if there is no pager. */
   showInPager(text: string): Promise<boolean>;
-  /** The name by which other machines most likely know this one. */
+  /** Returns the host name that other machines most likely use for this machine. */
   hostName(): string;
-  /** The absolute form of a path that is relative to the working directory. */
+  /** Resolves `path` against the working directory and returns the absolute path. */
   absolutePath(path: string): string;
-  /** Writes a small file that only its owner may read, and makes the directories above it. */
+  /** Writes a small file that only its owner may read. Creates missing parent directories. */
   writeOwnFile(path: string, content: string): void;
   /** Makes a new, empty directory for temporary files and returns its path. */
   makeTemporaryDirectory(prefix: string): string;

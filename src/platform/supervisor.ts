@@ -9,39 +9,41 @@ import type { Platform } from "./platform.ts";
 import type { ChildProcess, ChildSignal } from "./process.ts";
 import { within } from "./time/within.ts";
 
-/** After a process has run for this long, its back-off begins anew. */
+/** The restart back-off is reset after a process has run for this long. */
 const STABLE_MS = 60_000;
 
-/** A process that runs. */
+/** A running child process, as the supervisor sees it. */
 export type SupervisedChild = Pick<ChildProcess, "ended" | "signal">;
 
 /** An unrequested exit of a process. */
 export interface ChildEnd {
-  /** Null when it could not be started. */
+  /** The exit code; null if the process failed to start. */
   readonly code: number | null;
-  /** The reason why it could not be started. */
+  /** The error, if the process failed to start. */
   readonly error: unknown;
-  /** Counts the ends since the last stable run, from 1. */
+  /** The number of exits since the process last ran stably, starting at 1. */
   readonly attempt: number;
-  /** The back-off that applies if the callback returns "later". */
+  /** The delay before the restart if `onEnded` returns "later". */
   readonly pauseMs: number;
 }
 
 export interface SupervisorOptions {
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
-  /** Without a back-off, "later" restarts the process at once. */
+  /**
+   * The back-off between restarts. If it is absent, the process restarts at once, even when `onEnded` returns "later".
+   */
   readonly backoff?: BackoffOptions;
   /** The time between SIGTERM and SIGKILL. */
   readonly stopTimeoutMs: number;
   start(): SupervisedChild | Promise<SupervisedChild>;
-  /** Decides when the process is started again. */
+  /** Called after an unrequested exit. The result says when to restart the process. */
   onEnded(end: ChildEnd): "now" | "later" | "never";
-  /** Called when the stop timeout has passed. */
+  /** Called just before SIGKILL is sent to a process that did not exit within `stopTimeoutMs`. */
   onKill?(): void;
 }
 
 export class Supervisor {
-  /** Resolves when the last process has ended, and no other one will be started. */
+  /** Resolves when the child process has exited and will not be restarted. */
   readonly ended: Promise<void>;
   readonly #options: SupervisorOptions;
   readonly #retired = Promise.withResolvers<void>();
@@ -55,7 +57,7 @@ export class Supervisor {
     this.ended = this.#supervise();
   }
 
-  /** Does nothing while no process runs. */
+  /** Sends a signal to the child process; does nothing if no child is running. */
   signal(signal: ChildSignal): void {
     this.#child?.signal(signal);
   }
@@ -66,13 +68,13 @@ export class Supervisor {
     this.#terminate();
   }
 
-  /** Starts no further process. The current one goes on. */
+  /** Disables restarts. The current process keeps running. */
   retire(): void {
     this.#isRetired = true;
     this.#retired.resolve();
   }
 
-  /** Stops the process for good. */
+  /** Stops the process and does not restart it. */
   stop(): Promise<void> {
     this.retire();
     this.#terminate();

@@ -1,7 +1,7 @@
 /** Serializes writes that replace the same file. */
 
 export class WritesInTurn {
-  /** Settles after the last write of a path, whether or not it failed. */
+  /** For each path, a promise that resolves when the latest write has succeeded or failed. */
   readonly #last = new Map<string, Promise<void>>();
 
   /** Runs `write` after the earlier writes to `path`, and returns its result. */

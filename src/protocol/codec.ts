@@ -14,8 +14,8 @@ import { inRange } from "./versions.ts";
 /** Reads and writes one message at one version. */
 export interface Codec<M extends Message> {
   /**
-   * Throws `DecodeError` if the bytes are not such a message. Decoded record batches are views of the reader's buffer,
-   * which may be reused. The caller may keep all other fields.
+   * Decodes a message. Throws `DecodeError` if the bytes are invalid. Decoded record batches are views of the reader's
+   * buffer, which may be reused. The caller may keep all other fields.
    */
   decode(reader: ByteReader): Decoded<M>;
   encode(writer: ByteWriter, value: Encodable<M>): void;
@@ -23,7 +23,9 @@ export interface Codec<M extends Message> {
 
 const compiled = new WeakMap<Message, Codec<Message>[]>();
 
-/** The codec of `message` at `version`; asking for a version it does not have is a bug of the caller. */
+/**
+ * Returns the codec of `message` at `version`. An unsupported version is a bug in the caller and fails an assertion.
+ */
 export function codecOf<M extends Message>(message: M, version: number): Codec<M> {
   let codecs = compiled.get(message);
   if (codecs === undefined) {
@@ -51,7 +53,7 @@ export interface StepwiseCodec<M extends Message> {
 
 const compiledStepwise = new WeakMap<Message, StepwiseCodec<Message>[]>();
 
-/** The same as {@link codecOf} for long messages. */
+/** Like {@link codecOf}, but returns a codec that works in steps, for long messages. */
 export function stepwiseCodecOf<M extends Message>(message: M, version: number): StepwiseCodec<M> {
   let codecs = compiledStepwise.get(message);
   if (codecs === undefined) {
@@ -67,7 +69,7 @@ export function isFlexible(message: Message, version: number): boolean {
   return inRange(version, message.flexible);
 }
 
-/** Reader and writer method suffixes of the types that have one fixed form. */
+/** For each fixed-size type, the suffix of its read and write methods, such as "Int32" in `readInt32`. */
 const fixedMethods: Partial<Record<Field["type"], string>> = {
   bool: "Bool",
   int8: "Int8",
@@ -95,7 +97,10 @@ const fixedBytes: Partial<Record<Field["type"], number>> = {
   uuid: 16,
 };
 
-/** How many plain values of an array are decoded in one step; a step costs much more than a single value. */
+/**
+ * The number of primitive array elements that are decoded between two yields. A yield costs much more than decoding one
+ * element.
+ */
 const PLAIN_STEP = 64;
 
 function nullNotAllowed(what: string): never {
@@ -140,7 +145,10 @@ class Compiler {
     return new Function(...Object.keys(helpers), text)(...Object.values(helpers)) as Compiled;
   }
 
-  /** Emits d<id> (decode), e<id> (encode), z<id> (defaults) and q<id> (is it the default?) of a structure. */
+  /**
+   * Generates four functions for a structure: d<id> decodes it, e<id> encodes it, z<id> returns its default value, and
+   * q<id> tests for the default value.
+   */
   #struct(fields: Fields, path: string): number {
     const id = this.#structs++;
     const flexible = isFlexible(this.#message, this.#version);
@@ -235,7 +243,10 @@ class Compiler {
     return `${flags} w.writeUvarint(${count}); ${bodies.join("\n")}`;
   }
 
-  /** Compiles the structure in a field; -1 when it has none. */
+  /**
+   * Compiles the structure that a field contains, and returns the structure's id. Returns -1 if the field contains no
+   * structure.
+   */
   #nested(declared: Field, path: string): number {
     const inner = declared.type === "array" ? declared.element : declared;
     return inner?.fields === undefined ? -1 : this.#struct(inner.fields, path);
@@ -265,7 +276,10 @@ class Compiler {
     }
   }
 
-  /** The defaults of a structure that this version lacks, so that the decoded value matches its type. */
+  /**
+   * Generates the default value of a structure that does not exist in this version. The decoded message needs the value
+   * to match its TypeScript type.
+   */
   #absentStruct(declared: Field): string {
     const members = Object.entries(declared.fields ?? {})
       .map(([name, member]) => `${name}: ${this.#default(member, -1)}`);
@@ -290,7 +304,10 @@ class Compiler {
     }
   }
 
-  /** Nullable tagged structures begin with an unsigned varint, others with an int8. */
+  /**
+   * Whether a field is tagged in this version. This affects the null marker of a structure: an unsigned varint if it is
+   * tagged, otherwise an int8.
+   */
   #isTagged(declared: Field): boolean {
     return isFlexible(this.#message, this.#version) && inRange(this.#version, declared.tagged);
   }
@@ -300,7 +317,7 @@ class Compiler {
     return isFlexible(this.#message, this.#version);
   }
 
-  /** The statement that reads a field into `target` (which ends in "="). */
+  /** Generates the statement that reads a field. `target` is the left side of the assignment, including the "=". */
   #read(declared: Field, target: string, path: string, nested: number): string {
     const nullable = inRange(this.#version, declared.nullable);
     const compact = this.#isFlexibleField(declared) ? "Compact" : "";
@@ -336,7 +353,7 @@ class Compiler {
     }
   }
 
-  /** The statements that write the value named `value`. */
+  /** Generates the statements that encode a field. `value` is the source expression for the field's value. */
   #write(declared: Field, value: string, path: string, nested: number): string {
     const nullable = inRange(this.#version, declared.nullable);
     const compact = this.#isFlexibleField(declared) ? "Compact" : "";

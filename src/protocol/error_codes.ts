@@ -3,11 +3,11 @@
  * the names are for people.
  */
 
-/** One row of the table. */
+/** The code, name and retriability of one Kafka error. */
 export interface ErrorInfo {
   readonly code: number;
   readonly name: string;
-  /** The same request may succeed later. */
+  /** True if the same request may succeed when it is retried. */
   readonly retriable: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The frame of a record value in the metadata log (KIP-631) and in `__remote_log_metadata` (KIP-405): unsigned varint 1,
- * the record's type and its version as unsigned varints, then the body.
+ * The version of the frame around record values in the metadata log (KIP-631) and in `__remote_log_metadata` (KIP-405).
+ * A value begins with three unsigned varints: this version, the record type and the record version. The body follows.
  */
 
 import { type ByteReader, ByteWriter } from "../core/bytes/bytes.ts";
@@ -10,7 +10,7 @@ import type { Encodable, Message } from "./schema.ts";
 
 const FRAME_VERSION = 1;
 
-/** The frame's information about its body. */
+/** The type and version of a framed record. */
 export interface RecordFrame {
   readonly apiKey: number;
   readonly version: number;
@@ -30,7 +30,7 @@ export function encodeFramed<M extends Message>(
   return writer.toBytes();
 }
 
-/** Reads up to the body. Throws {@link DecodeError}. */
+/** Reads the frame header and leaves `reader` at the start of the body. Throws {@link DecodeError}. */
 export function readFrame(reader: ByteReader): RecordFrame {
   const frame = reader.readUvarint();
   if (frame !== FRAME_VERSION) {

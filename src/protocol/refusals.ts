@@ -1,12 +1,12 @@
 /**
- * Builds the response to a request that is refused as a whole, such as for missing permissions. Most responses have
- * one error code; the others have one for each item of the request.
+ * Builds the error response for a request that is rejected as a whole, for example for missing permissions. Most
+ * responses have one error code. The others have an error code for each item of the request.
  */
 
 import { ZERO_UUID } from "../core/bytes/uuid.ts";
 import type { Api, Decoded, Encodable } from "./schema.ts";
 
-/** The error. */
+/** The error code and message with which a request is rejected. */
 export interface RequestError {
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -23,7 +23,7 @@ const each = (items: readonly Any[] | null, answer: (item: Any) => object): obje
 /** The placeholder for a missing coordinator. */
 const NOWHERE = { nodeId: -1, host: "", port: -1 };
 
-/** Answers in the shape `{ topics: [{ name, partitions: [{ partitionIndex }] }] }`. */
+/** Builds an error response of the shape `{ topics: [{ name, partitions: [{ partitionIndex }] }] }`. */
 const byPartition: Refuse = ({ topics }, error) => ({
   topics: each(topics, (topic) => ({
     ...topic,
@@ -43,7 +43,7 @@ const byResource = (field: string): Refuse => ({ resources }, error) => ({
   [field]: each(resources, ({ resourceType, resourceName }) => ({ resourceType, resourceName, ...error })),
 });
 
-/** APIs whose responses have no top-level error code, at least in some versions. */
+/** Builders of error responses, by API key, for the APIs that lack a top-level error code in some or all versions. */
 const itemized: Readonly<Record<number, Refuse>> = {
   0: ({ topicData }, error) => ({
     responses: each(topicData, (topic) => ({
@@ -54,7 +54,7 @@ const itemized: Readonly<Record<number, Refuse>> = {
       })),
     })),
   }),
-  // From version 13 on, topics have only ids, and only the top level has an error.
+  // Fetch. From version 13 on, topics are identified only by id, and the error is reported only at the top level.
   1: ({ topics }, error) => ({
     ...error,
     responses: each(topics.filter(({ topicId }: Any) => topicId === ZERO_UUID), ({ topic, partitions }) => ({
@@ -179,7 +179,7 @@ const itemized: Readonly<Record<number, Refuse>> = {
   89: byGroup("groupIds", "groups"),
 };
 
-/** The response when all of `request` is refused; all other fields have their defaults. */
+/** Builds the response that rejects the whole `request` with `error`. All other fields have their default values. */
 export function refusalOf<A extends Api>(
   api: A,
   request: Decoded<A["request"]>,

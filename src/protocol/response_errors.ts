@@ -5,7 +5,7 @@
 
 import type { Fields, Message } from "./schema.ts";
 
-/** Calls `visit` with every error code of a body that is not NONE. */
+/** Calls `visit` for each error code in a response body, except NONE. */
 export type VisitErrors = (body: unknown, visit: (code: number) => void) => void;
 
 const NAME = /^errorCode$|ErrorCode$/;
@@ -21,7 +21,10 @@ export function errorVisitorOf(response: Message): VisitErrors {
   return visitor;
 }
 
-/** Statements for the structure in `v<depth>`; none when it cannot contain an error code. */
+/**
+ * Generates the code that visits the error codes of the structure in the variable `v<depth>`. Returns "" if the
+ * structure has no error code fields.
+ */
 function textOf(fields: Fields, depth: number): string {
   const statements = Object.entries(fields).map(([name, field]) => {
     const value = `v${depth}.${name}`;

@@ -5,14 +5,17 @@
 
 import type { Field, Fields, Message } from "./schema.ts";
 
-/** A response counts as long when its lists have this many items. */
+/** A response counts as long when its lists have more than this many items in total. */
 const LONG_RESPONSE_ITEMS = 256;
 
 type IsLong = (body: unknown) => boolean;
 
 const compiled = new WeakMap<Message, IsLong>();
 
-/** Whether a response takes long to encode; compiled at first use. */
+/**
+ * Returns a function that tells whether a response has so many items that encoding takes long. The function is compiled
+ * at first use.
+ */
 export function lengthCheckOf(response: Message): IsLong {
   let isLong = compiled.get(response);
   if (isLong === undefined) {
@@ -25,7 +28,7 @@ export function lengthCheckOf(response: Message): IsLong {
   return isLong;
 }
 
-/** Statements that add up the items of the structure in `v<depth>`. */
+/** Generates the code that counts the list items of the structure in the variable `v<depth>`. */
 function textOf(fields: Fields, depth: number): string {
   const statements = Object.entries(fields).map(([name, field]) => {
     if (!isCounted(field, depth)) return "";
@@ -37,7 +40,10 @@ function textOf(fields: Fields, depth: number): string {
   return statements.join("");
 }
 
-/** Only top-level lists of plain values can be long: nested ones hold replicas and the like. */
+/**
+ * Whether the items of a field count toward the response length. Nested lists of primitive values do not count, because
+ * they are short, such as replica lists.
+ */
 function isCounted({ type, element }: Field, depth: number): boolean {
   return type === "array" && (depth === 0 || element!.fields !== undefined);
 }

@@ -46,13 +46,16 @@ export interface FieldOptions {
   readonly nullable?: Versions;
   /** The value of an absent field. Kafka's implicit default is zero, empty, false, or a struct of defaults. */
   readonly default?: number | string | boolean | null;
-  /** The tag number (KIP-482), for fields in the tagged section. */
+  /** The tag number of a tagged field (KIP-482). */
   readonly tag?: number;
   /** The versions in which the field is tagged. Needed only if it is not tagged in all of its versions. */
   readonly tagged?: Versions;
   /** The field may be left out when encoding; arrays and structures use this instead of a default. */
   readonly optional?: true;
-  /** Versions in which the field itself is flexible, when that differs from the message (clientId in the header). */
+  /**
+   * The versions in which the field uses the flexible encoding, if they differ from the message's flexible versions. An
+   * example is `clientId` in the request header.
+   */
   readonly flexible?: Versions;
 }
 
@@ -71,7 +74,7 @@ export interface Field<Out = unknown, In = unknown, Optional extends boolean = b
   readonly element: Field | undefined;
   /** The fields of a struct. */
   readonly fields: Fields | undefined;
-  /** For the type checker only; never there at run time. */
+  /** Carries the field's types for the type checker. It is never set at run time. */
   readonly phantom?: { readonly out: Out; readonly in: In; readonly optional: Optional };
 }
 
@@ -186,9 +189,15 @@ export const int16 = primitive<number>("int16");
 export const uint16 = primitive<number>("uint16");
 export const int32 = primitive<number>("int32");
 export const uint32 = primitive<number>("uint32");
-/** An int64 as the nearest number, exact up to 2^53-1, for fields that never exceed that. */
+/**
+ * Declares an int64 field that is decoded as a JavaScript number. Use it for values up to 2^53-1; larger values are
+ * rounded.
+ */
 export const int64 = primitive<number>("int64");
-/** An exact int64, for values that clients choose freely and read again, such as timestamps. */
+/**
+ * Declares an int64 field that keeps all 64 bits. Use it for values that clients choose freely and read back, such as
+ * timestamps.
+ */
 export const long = primitive<Long>("long");
 export const float64 = primitive<number>("float64");
 export const string = primitive<string>("string");

@@ -11,7 +11,7 @@ export interface VersionRange {
   readonly max: number;
 }
 
-/** Parses the text form; an open end becomes Infinity. */
+/** Parses a version range such as "3-7". For an open range such as "0+", `max` is Infinity. */
 export function parseVersions(text: Versions): VersionRange {
   if (text === "none") return { min: 1, max: 0 };
   const match = /^(\d+)(?:(\+)|-(\d+))?$/.exec(text);

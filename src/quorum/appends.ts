@@ -1,7 +1,7 @@
 /**
- * Runs the appends of the active leader one at a time. Each append is built against the image that results from the
- * earlier appends. A large append is built in steps. Meanwhile the driver continues with everything else, and later
- * appends wait.
+ * Runs the active leader's appends to the metadata log, one at a time. Each append is built from the metadata image
+ * that includes all earlier appends. A large append is built in steps. Meanwhile later appends wait, but the driver
+ * continues its other work.
  */
 
 import { Deque } from "../core/collections/deque.ts";
@@ -12,18 +12,18 @@ import type { Platform } from "../platform/platform.ts";
 import type { LogPosition, Proposal } from "./driver.ts";
 import { type PreparedBatch, prepareRecords } from "./prepared_records.ts";
 
-/** The position and the image for which records are made. */
+/** The log position and the metadata image from which the records of an append are built. */
 export interface AppendPoint {
-  /** The metadata with everything in the log, committed or not. */
+  /** The metadata image that includes all records in the log, even uncommitted ones. */
   readonly image: MetadataImage;
   /** The offset of the first new record. */
   readonly baseOffset: Offset;
 }
 
 /**
- * Builds the records for a position in the log. If it returns an empty list, nothing is appended, and the append only
- * waits until the existing records are committed. The function may take several turns, during which `at` does not
- * change. It is called again in the rare case that the log has grown meanwhile.
+ * Builds the records to append at a log position. If it returns an empty list, nothing is appended, and the append only
+ * waits until the existing records are committed. The function may be asynchronous; `at` does not change while it runs.
+ * It is called again in the rare case that the log has grown meanwhile.
  */
 export type MakeRecords = (
   at: AppendPoint,
@@ -52,11 +52,14 @@ interface Append {
 }
 
 export class Appends {
-  /** The image with the appended records that are not committed yet. Only valid while active. */
+  /**
+   * The latest metadata image, including appended records that are not committed yet. Valid only while this node is the
+   * active leader.
+   */
   latest: MetadataImage;
   readonly #options: AppendsOptions;
   readonly #waiting = new Deque<Append>();
-  /** Whether an append is being made or written, or the next ones are being taken from the queue. */
+  /** True while an append is being built or written. */
   #isBusy = false;
   #isRunning = false;
 
@@ -87,8 +90,8 @@ export class Appends {
   }
 
   /**
-   * Proposes an append. If its records were already built in steps, `made` holds them. They were built for the log end
-   * offset at that time.
+   * Proposes an append. `made` holds the records if they were already built in steps. The log end offset may have moved
+   * since they were built.
    */
   #propose(append: Append, made: PreparedBatch | null): void {
     let written = made;
@@ -121,7 +124,7 @@ export class Appends {
     });
   }
 
-  /** Builds the records of an append. Returns null if there are none, or if they are still being built. */
+  /** Builds the records of an append. Returns null if building failed, or if it continues asynchronously. */
   #make(append: Append, at: LogPosition): PreparedBatch | null {
     const { clock } = this.#options.platform;
     const base = this.latest;

@@ -29,7 +29,7 @@ interface CommitLogOptions {
   readonly log: Pick<MetadataLog, "read">;
   readonly platform: Pick<Platform, "clock" | "timers">;
   readonly startOffset: Offset;
-  /** Applies all batches except those that this node appended itself. */
+  /** Applies batches to the metadata image. It is not used for batches that this node appended itself. */
   readonly loader: ImageLoader;
   /** Receives a committed batch and its changes. `updates` is null if this node appended the batch. */
   readonly onBatch: (batch: CommittedBatch, updates: readonly ImageUpdate[] | null) => void;
@@ -41,7 +41,7 @@ const READ_BYTES = 256 * 1024;
 export class CommitLog {
   readonly #options: CommitLogOptions;
   readonly #own = new Deque<PreparedBatch>();
-  /** The first offset that was not passed on yet. */
+  /** The first offset that has not been delivered to `onBatch` yet. */
   #next: Offset;
   #committed: Offset;
   #isRunning = false;
@@ -55,17 +55,20 @@ export class CommitLog {
     this.#committed = options.startOffset;
   }
 
-  /** The first offset that was not passed on yet. */
+  /** The first offset that has not been delivered to `onBatch` yet. */
   get nextOffset(): Offset {
     return this.#next;
   }
 
-  /** Remembers a batch that was appended just now. */
+  /**
+   * Keeps a batch that this node has just appended in memory, so that it need not be read from the log when it is
+   * committed.
+   */
   appended(batch: PreparedBatch): void {
     this.#own.pushLast(batch);
   }
 
-  /** Everything below `offset` is committed. */
+  /** Marks all records below `offset` as committed, and starts delivering them. */
   commit(offset: Offset): void {
     this.#committed = offset;
     void this.#run();
@@ -75,7 +78,7 @@ export class CommitLog {
     while ((this.#own.last()?.lastOffset ?? -1) >= endOffset) this.#own.takeLast();
   }
 
-  /** Continues after the end of a snapshot. */
+  /** Restarts delivery at `offset`, the end offset of a snapshot. */
   restartAt(offset: Offset): void {
     this.#own.clear();
     this.#generation++;
@@ -146,7 +149,7 @@ export class CommitLog {
   }
 }
 
-/** Reads a batch and applies it, one record a step. */
+/** Decodes a batch and applies it to the metadata image. Yields after each record. */
 function* replay(
   batch: BatchView,
   loader: ImageLoader,

@@ -33,42 +33,45 @@ import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
 import type { PeerResponse } from "./peers/wire.ts";
 
 /**
- * Errors that mean that the peer's process has ended: nobody listens, or the connection was closed with a request
- * pending.
+ * Network errors that suggest that the peer's process has exited: the connection was refused, or was closed while a
+ * request was pending.
  */
 const PROCESS_IS_GONE: readonly NetworkErrorCode[] = ["refused", "reset"];
 
-/** The end of the log, and the current leader. */
+/** The position of the next append: the log end offset and the current leader epoch. */
 export interface LogPosition {
   readonly baseOffset: Offset;
   readonly leaderEpoch: LeaderEpoch;
 }
 
-/** Records to append. They are made when their position is known. */
+/** A request to append records. The records are built only when their position in the log is known. */
 export interface Proposal {
   /**
    * Builds a batch of at least one record. Called once, synchronously, just before the write. Returning null cancels
    * the append.
    */
   prepare(at: LogPosition): { readonly bytes: Uint8Array; readonly records: readonly unknown[] } | null;
-  /** The records are in the log, not yet committed. */
+  /** Called when the records have been written to the log. They are not committed yet. */
   appended(): void;
-  /** The records are not in the log and never will be. */
+  /** Called when the append is rejected. The records are not in the log and never will be. */
   refused(reason: "not-leader" | "storage"): void;
 }
 
 /** Receives the events of the log and the quorum, in order. All calls are synchronous. */
 export interface DriverListener {
-  /** Everything below is committed. */
+  /** Called when the high watermark advances. All records below `offset` are committed. */
   onHighWatermark(offset: Offset): void;
   onLeader(leaderId: NodeId, leaderEpoch: LeaderEpoch): void;
-  /** This node may act as the active controller once it has applied everything that is committed now. */
+  /**
+   * Called when this leader has committed a record of its epoch. The node may act as the active controller once it has
+   * applied all records committed so far.
+   */
   onLeaderReady(leaderEpoch: LeaderEpoch): void;
   /** Called before the log is truncated to `endOffset`. If it throws, the log stays unchanged and the replica stops. */
   onTruncating(endOffset: Offset): void;
-  /** A snapshot from the leader replaces the state. Throws `DecodeError` to refuse it. */
+  /** Called to replace the state with a snapshot from the leader. Throws `DecodeError` to reject the snapshot. */
   onSnapshot(id: OffsetAndEpoch, content: SnapshotContent): void;
-  /** The disk failed: this node can no longer take part. */
+  /** Called after a fatal error, such as a disk failure. This node can no longer take part in the quorum. */
   onFailure(error: unknown): void;
 }
 
@@ -90,7 +93,7 @@ export interface DriverOptions {
   readonly log: MetadataLog;
   readonly stateFile: QuorumStateFile;
   readonly download: SnapshotDownload;
-  /** Sends a request to a peer; null when its response is unusable. */
+  /** Sends a request to a peer. Resolves with the response, or with null if the response is invalid. */
   readonly ask: (effect: EffectOf<"send">) => Promise<PeerResponse | null>;
   readonly listener: DriverListener;
 }
@@ -106,10 +109,13 @@ export class Driver {
   readonly #log: MetadataLog;
   readonly #elections: ElectionLog;
   readonly #queue = new Deque<RaftEvent | Proposal>();
-  /** Whether a batch of effects is being carried out. */
+  /** True while the driver is processing events and their effects. */
   #isBusy = false;
   #isSyncing = false;
-  /** The end offset of the last sync. A truncation lowers it, because rewritten records must be synced again. */
+  /**
+   * The offset up to which the log is synced to disk. A truncation lowers it, because rewritten records must be synced
+   * again.
+   */
   #flushed: number;
   #isStarted = false;
   #isClosed = false;
@@ -117,11 +123,11 @@ export class Driver {
   #timerAtMs = Infinity;
   #nextToken = 1;
   readonly #requests = new Map<number, Waiting>();
-  /** Records of fetch responses until raft decides whether to append them. */
+  /** The records of fetch responses, by request id. They are kept until raft decides whether to append them. */
   readonly #fetched = new Map<number, FetchedBatches>();
   /** The proposal that raft is handling. */
   #proposed: Proposed | null = null;
-  /** The report about the log that raft must get before any other event. */
+  /** The result of the last log change, as an event. Raft must receive it before any other event. */
   #report: RaftEvent | null = null;
   #onShutdown: (() => void) | null = null;
 
@@ -143,7 +149,7 @@ export class Driver {
     this.#step({ type: "start" });
   }
 
-  /** Appends records at the end of the log, after all events that are queued. */
+  /** Queues a proposal. Its records are appended to the log after the events already in the queue are handled. */
   propose(proposal: Proposal): void {
     if (this.#isClosed) return proposal.refused("not-leader");
     this.#queue.pushLast(proposal);
@@ -160,18 +166,21 @@ export class Driver {
     });
   }
 
-  /** This node has written a snapshot; the log may start later now. */
+  /**
+   * Notifies raft that this node has written a snapshot. `logStartOffset` is the new log start offset, or null if it is
+   * unchanged.
+   */
   snapshotCreated(snapshotId: OffsetAndEpoch, logStartOffset: Offset | null): void {
     this.#step({ type: "snapshotCreated", snapshotId });
     if (logStartOffset !== null) this.#step({ type: "logStartAdvanced", logStartOffset });
   }
 
-  /** Sets the nodes that most of the others cannot reach at present. */
+  /** Tells raft which nodes are currently unreachable for most other nodes. */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     if (this.#isStarted) this.#step({ type: "unreachable", ids });
   }
 
-  /** Sets further nodes that may know the leader. */
+  /** Sets the nodes, besides the voters, that raft can query to find the leader. */
   setServers(ids: readonly NodeId[]): void {
     if (this.#isStarted) this.#step({ type: "servers", ids });
   }
@@ -212,7 +221,7 @@ export class Driver {
     this.#work().catch((error) => this.#fail(error));
   }
 
-  /** Handles the queued events. Returns in the same turn unless an effect takes time. */
+  /** Handles the queued events. Runs synchronously unless an effect is asynchronous. */
   async #work(): Promise<void> {
     for (let work = this.#queue.takeFirst(); work !== undefined; work = this.#queue.takeFirst()) {
       let event = "type" in work
@@ -225,7 +234,7 @@ export class Driver {
         for (const effect of effects) {
           const time = this.#perform(effect);
           if (time !== undefined) await time;
-          // The log no longer matches what raft knows of it.
+          // Stops if the log has gone offline, because it no longer matches raft's view of it.
           if (this.#log.offline !== null) throw this.#log.offline;
         }
         this.#arm(nextDeadlineMs);
@@ -239,7 +248,10 @@ export class Driver {
     this.#isBusy = false;
   }
 
-  /** Makes the records of a proposal for the current end of the log; null when there are none. */
+  /**
+   * Builds the records of a proposal for the current log end, and returns the `propose` event. Returns null if this
+   * node is not the leader or there is nothing to append.
+   */
   #prepare(proposal: Proposal): RaftEvent | null {
     const { raft } = this;
     if (!raft.isLeader) {
@@ -254,7 +266,7 @@ export class Driver {
     return { type: "propose", token: this.#nextToken++, recordCount: records.length, leaderEpoch };
   }
 
-  /** Carries out one effect; returns a promise when it takes time. */
+  /** Carries out one effect. Returns a promise if the effect is asynchronous. */
   #perform(effect: Effect): Promise<void> | undefined {
     const { listener, stateFile } = this.#options;
     switch (effect.type) {
@@ -350,7 +362,10 @@ export class Driver {
     ).catch((error) => this.#fail(error));
   }
 
-  /** Keeps the records of a response until raft decides whether to append them; null when they are invalid. */
+  /**
+   * Stores the records or snapshot bytes of a response, and returns the response that raft should see. Records are kept
+   * until raft decides whether to append them. Returns null if they are invalid.
+   */
   #takeBytes(
     { requestId, request }: EffectOf<"send">,
     { response, bytes }: PeerResponse,
@@ -440,7 +455,7 @@ export class Driver {
     });
   }
 
-  /** The disk failed or an invariant is broken: this replica must not continue. */
+  /** Stops this replica after a disk failure or a broken invariant, and notifies the listener. */
   #fail(error: unknown): void {
     if (this.#isClosed) return;
     this.close();
@@ -448,7 +463,7 @@ export class Driver {
   }
 }
 
-/** The response after the driver was closed. */
+/** The error response to all requests once the driver is closed. */
 const CLOSED: CompletedReply = {
   reply: {
     type: "endQuorumEpoch",

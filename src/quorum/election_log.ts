@@ -20,25 +20,25 @@ export class ElectionLog {
   /** The last leader that this node knew. */
   #leaderId: NodeId = NO_NODE;
   #unreachable: ReadonlySet<NodeId> = new Set();
-  /** Whether the process of that leader is gone. */
+  /** Whether the process of the last known leader seems to have exited. */
   #isGone = false;
-  /** Whether a candidacy has been logged and no leader has been logged since. */
+  /** True after the start of an election has been logged, until its winner is logged. */
   #isLooking = false;
-  /** The last candidate that this node refused, with its epoch. */
+  /** The id and epoch of the last rejected candidate, so that each rejection is logged only once. */
   #refused = "";
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** To be called after each step of a replica. */
+  /** Logs the election events of one raft step. Call it after each step. */
   onStep(event: RaftEvent, effects: readonly Effect[], raft: Observed): void {
     if (event.type === "unreachable") this.#unreachable = event.ids;
     // A follower sends requests only to its leader, so this failure concerns the leader.
     if (event.type === "requestFailed" && event.refused === true && this.#role === "follower") {
       this.#isGone = true;
     }
-    // A single voter requests no votes.
+    // Logs elections only if there are several voters, because a single voter requests no votes.
     if (raft.voters.length > 1) {
       if (raft.role !== this.#role) this.#onRole(raft);
       if (event.type === "request" && event.request.type === "vote" && !event.request.preVote) {

@@ -1,6 +1,6 @@
 /**
- * A node's part in the metadata quorum: the replicated log and the newest committed image. The leader appends to both.
- * A controller is a voter; a broker-only node uses the same class as an observer.
+ * A node's replica in the metadata quorum. It holds the replicated log and the latest committed metadata image. A
+ * controller runs it as a voter, and a broker-only node as an observer.
  */
 
 import { Deque } from "../core/collections/deque.ts";
@@ -29,10 +29,10 @@ import { imageOfSnapshot, loadNewestImage } from "./snapshots/snapshot_image.ts"
 import { Snapshotter } from "./snapshots/snapshotter.ts";
 import { imageOfLog } from "./whole_log.ts";
 
-/** Receives every committed image, in order, with the changes since the one before. */
+/** Receives every committed metadata image, in order, together with the changes since the previous image. */
 export type ImageListener = (image: MetadataImage, change: MetadataChange) => void;
 
-/** The leader of the quorum; -1 when this node knows none. */
+/** The current leader of the quorum and its epoch. `leaderId` is -1 if this node knows no leader. */
 export interface Leadership {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
@@ -75,7 +75,10 @@ export class MetadataQuorum {
   /** The offset up to which this node must apply the log before it is active. */
   #readyAt: { readonly leaderEpoch: LeaderEpoch; readonly offset: Offset } | null = null;
   readonly #appends: Appends;
-  /** The newest committed image with everything that is applied, also without the position in the log. */
+  /**
+   * The latest committed image, not counting control batches. They change only the image's log position, not its
+   * metadata.
+   */
   #applied: MetadataImage;
   #highWatermark: Offset;
   #hasFailed = false;
@@ -156,7 +159,7 @@ export class MetadataQuorum {
     await this.#log.close();
   }
 
-  /** Stops like a crash, without a handover and a flush. For tests. */
+  /** Stops as in a crash: it neither hands over leadership nor flushes the log. For tests. */
   abandon(): void {
     this.#driver.close();
     this.#commits.close();
@@ -205,7 +208,7 @@ export class MetadataQuorum {
     return this.#highWatermark;
   }
 
-  /** The time from an append of this node until it was committed and applied. */
+  /** A histogram of the time from this node's append until the records are committed and applied. */
   readonly commitLatency = new Histogram();
 
   /** This node's role in the quorum. */
@@ -228,12 +231,12 @@ export class MetadataQuorum {
     this.#driver.setUnreachable(ids);
   }
 
-  /** Also asks these controllers for the leader. */
+  /** Sets the addresses of additional controllers that raft can query to find the leader. */
   lookAt(controllers: readonly Address[]): void {
     this.#driver.setServers(this.#peers.take(controllers));
   }
 
-  /** The image with everything in the log, committed or not. */
+  /** Builds a metadata image from the whole log, including uncommitted records. */
   readAll(): Promise<MetadataImage> {
     return imageOfLog(this.#log, this.image, this.#options.platform);
   }
@@ -243,7 +246,7 @@ export class MetadataQuorum {
     return this.#driver.raft.describe();
   }
 
-  /** Calls `listener` for every committed image from now on; returns a function that ends this. */
+  /** Calls `listener` for every committed image from now on. Returns a function that removes the listener. */
   onImage(listener: ImageListener): () => void {
     this.#imageListeners.add(listener);
     return () => this.#imageListeners.delete(listener);
@@ -255,7 +258,7 @@ export class MetadataQuorum {
     return () => this.#leaderListeners.delete(listener);
   }
 
-  /** Handles a request of a peer. `maxBytes` limits records and parts of snapshots. */
+  /** Handles a request from a peer. `maxBytes` limits the size of the records or snapshot chunk in the response. */
   request(request: RaftRequest | UpgradeKRaftVersionRequest, maxBytes = 0): Promise<CompletedReply> {
     return this.#driver.request(request, maxBytes);
   }

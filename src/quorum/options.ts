@@ -30,7 +30,7 @@ export interface QuorumOptions {
   readonly config: BrokerConfig;
   /** The `meta.properties` of the directory that holds the metadata log. */
   readonly meta: MetaProperties;
-  /** The log directory in which `__cluster_metadata-0` is (`metadata.log.dir`, or the first of `log.dirs`). */
+  /** The log directory that contains `__cluster_metadata-0`: `metadata.log.dir`, or else the first of `log.dirs`. */
   readonly directory: string;
   /** Whether the node has the controller role. A node that is only a broker observes and never votes. */
   readonly canBeVoter: boolean;
@@ -42,9 +42,12 @@ export interface QuorumOptions {
   /** The endpoints of this node's controller, with their real ports; empty for an observer. */
   readonly endpoints: readonly Endpoint[];
   readonly transport: QuorumTransport;
-  /** Connects to brokers, to check whether a broker whose connection has ended is gone. */
+  /** The network for probing a broker after its connection has closed, to check whether its process has exited. */
   readonly network?: Network;
-  /** The keys that sign gossip; without them this node neither sends nor requests keys. */
+  /**
+   * The keys that sign gossip messages. If they are absent, this node neither sends keys to other nodes nor requests
+   * keys from them.
+   */
   readonly gossipKeys?: GossipKeys;
   /** Called when the metadata log is unusable (disk failure): the node should stop. */
   readonly onFailure?: (error: unknown) => void;

@@ -35,7 +35,7 @@ export function prepareRecords(
   return runSteps(prepare(base, drafts, at), { loop, what: "metadata log" });
 }
 
-/** One record a step. */
+/** Encodes `drafts` into a batch and applies them to `base`. Yields after each record. */
 function* prepare(
   base: MetadataImage,
   drafts: readonly MetadataRecordDraft[],

@@ -12,7 +12,7 @@ import type { QuorumOptions } from "./options.ts";
 
 const MAX_FETCH_WAIT_MS = 500;
 
-/** Raft's ids of bootstrap servers are negative and begin here; -1 means nobody. */
+/** The id of the first bootstrap server in raft. Further ids count down from here; -1 is reserved for "no node". */
 const FIRST_BOOTSTRAP_ID = -2;
 
 /** The name of the listener on which controllers talk. */
@@ -20,7 +20,7 @@ export function controllerListener(config: BrokerConfig): string {
   return config.get("controller.listener.names")[0] ?? "CONTROLLER";
 }
 
-/** `image` gives the newest committed metadata. */
+/** Builds raft's configuration. `image` returns the latest committed metadata. */
 export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage): RaftConfig {
   const { config, meta, endpoints, canBeVoter, platform } = options;
   const localKey = { id: meta.nodeId, directoryId: meta.directoryId };
@@ -41,7 +41,8 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     // its disk.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
       isNamed && !config.statics.has("controller.quorum.auto.join.enable"),
-    // With a list of controllers, all of them vote, however many there are.
+    // A controller in the configured voter list may join regardless of how many voters there are, unless it was
+    // removed.
     mayJoin: (voters) =>
       !isRemoved(image(), meta.nodeId) &&
       (isNamed || areRolesSet || mayJoin(image(), voters, meta.nodeId)),
@@ -63,14 +64,14 @@ function fetchMaxWaitMs(config: BrokerConfig): number {
 }
 
 /**
- * The longest time that a healthy node goes without a message while it follows the metadata. Short pauses of its
- * process are not included.
+ * Returns the longest expected gap between two messages of a healthy node that follows the metadata log. It does not
+ * allow for short pauses of the node's process.
  */
 export function livingSilenceMs(config: BrokerConfig): number {
   return silenceMs({ fetchMaxWaitMs: fetchMaxWaitMs(config) });
 }
 
-/** `controller.quorum.voters`: ID@HOST:PORT each. Throws {@link UsageError} for anything else. */
+/** Parses `controller.quorum.voters`. Throws {@link UsageError} if an entry does not have the form ID@HOST:PORT. */
 export function quorumVoters(config: BrokerConfig): Voter[] {
   const name = controllerListener(config);
   return config.get("controller.quorum.voters").map((text) => {
@@ -102,7 +103,10 @@ export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | 
   return bootstrapServers(config)[FIRST_BOOTSTRAP_ID - id];
 }
 
-/** Five voters tolerate two failures. With more voters, every commit would wait for more of them. */
+/**
+ * The maximum number of voters that join automatically. Five voters tolerate two failures; more voters would make every
+ * commit wait for more nodes.
+ */
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**

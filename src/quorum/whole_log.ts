@@ -8,7 +8,10 @@ import type { Platform } from "../platform/platform.ts";
 import { CommitLog } from "./commit_log.ts";
 import type { MetadataLog } from "./files/metadata_log.ts";
 
-/** Applies the log after `from`. Rejects when the log cannot be read. */
+/**
+ * Returns the image that results from applying all log records after the image `from`. Rejects if the log cannot be
+ * read.
+ */
 export function imageOfLog(
   log: MetadataLog,
   from: MetadataImage,
@@ -20,7 +23,8 @@ export function imageOfLog(
   const loader = new ImageLoader(from);
   const read: MetadataLog["read"] = async (offset, options) => {
     const bytes = await log.read(offset, options);
-    // This code also reads uncommitted records, which may be truncated meanwhile.
+    // An empty read means that the log was truncated meanwhile. This can happen because uncommitted records are read
+    // too.
     if (bytes.length === 0) {
       throw new DecodeError(`read metadata log at ${offset}: it was truncated during the read`);
     }

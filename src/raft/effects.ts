@@ -16,7 +16,7 @@ export type ControlRecord =
   | { readonly type: "voters"; readonly voters: readonly Voter[] };
 
 export type Effect =
-  /** Write `quorum-state` and make it durable before anything that follows. */
+  /** Write `quorum-state` and sync it to disk before carrying out any later effect. */
   | { readonly type: "persist"; readonly state: QuorumState }
   /** Truncate the log to `endOffset`, which is never below the high watermark. */
   | { readonly type: "truncate"; readonly endOffset: Offset }
@@ -42,25 +42,28 @@ export type Effect =
     readonly leaderId: NodeId;
     readonly leaderEpoch: LeaderEpoch;
   }
-  /** Append the records of the fetch response to `requestId` as they are. Drop the records of any other response. */
+  /**
+   * Append the records of the fetch response for `requestId`, unmodified. Records that no such effect names must be
+   * dropped.
+   */
   | {
     readonly type: "appendFetched";
     readonly requestId: number;
     readonly baseOffset: Offset;
     readonly endOffset: Offset;
   }
-  /** Send a request; report its `response` or `requestFailed` with the same number. */
+  /** Send a request to a peer. Report the result as a `response` or `requestFailed` event with the same `requestId`. */
   | {
     readonly type: "send";
     readonly requestId: number;
     readonly to: NodeId;
-    /** Where `to` listens; empty for a bootstrap server, which only the driver knows. */
+    /** The endpoints of the node `to`. Empty for a bootstrap server, whose address only the driver knows. */
     readonly endpoints: readonly Endpoint[];
     readonly request: RaftRequest;
   }
   /** Respond to the request that came with `token`. Each request event gets exactly one reply. */
   | { readonly type: "reply"; readonly token: number; readonly reply: RaftReply }
-  /** Everything below `offset` is committed; it never moves back. */
+  /** The high watermark has advanced: all records below `offset` are committed. It never decreases. */
   | { readonly type: "highWatermark"; readonly offset: Offset }
   /**
    * The leader or the epoch has changed. If this replica was elected, it must wait for `leaderReady` before it acts as
@@ -68,7 +71,7 @@ export type Effect =
    */
   | {
     readonly type: "leaderChanged";
-    /** -1: no leader is known. */
+    /** The id of the leader; -1 if no leader is known. */
     readonly leaderId: NodeId;
     readonly leaderEpoch: LeaderEpoch;
     readonly isLocal: boolean;

@@ -1,4 +1,7 @@
-/** The events of a replica. Each goes to `Raft.step` with the monotonic time in milliseconds. */
+/**
+ * The input events of a raft replica. The driver passes each to `Raft.step`, together with the monotonic time in
+ * milliseconds.
+ */
 
 import type { LeaderEpoch, NodeId, Offset } from "../core/ids.ts";
 import type { RaftRequest, RaftResponse, UpgradeKRaftVersionRequest } from "./messages.ts";
@@ -17,7 +20,7 @@ export type RaftEvent =
     readonly token: number;
     readonly request: RaftRequest | UpgradeKRaftVersionRequest;
   }
-  /** The response to the request that a `send` effect numbered. */
+  /** A response has arrived for the `send` effect with the same `requestId`. */
   | { readonly type: "response"; readonly requestId: number; readonly response: RaftResponse }
   /** The request failed: no connection, connection lost, timeout, or unreadable response. */
   | {
@@ -31,8 +34,8 @@ export type RaftEvent =
   /** The last append effect failed and left nothing in the log: full disk, invalid records. */
   | { readonly type: "appendFailed" }
   /**
-   * The log is durable up to the value that `Raft.logEnd` had when the flush began. If the log was truncated since
-   * then, this event is ignored.
+   * A flush has finished. `logEnd` is the value of `Raft.logEnd` when the flush began. The event is ignored if a
+   * truncation has removed those records since then.
    */
   | { readonly type: "flushed"; readonly logEnd: OffsetAndEpoch }
   /** The state machine wants to append `recordCount` records as one batch. */
@@ -43,15 +46,18 @@ export type RaftEvent =
     /** The epoch that the records were made for. In any other epoch the proposal is refused. */
     readonly leaderEpoch: LeaderEpoch;
   }
-  /** A local snapshot of everything below `snapshotId.offset`, at most the high watermark, is durable (KIP-630). */
+  /**
+   * This node has durably written a snapshot of all records below `snapshotId.offset` (KIP-630). That offset must not
+   * exceed the high watermark.
+   */
   | { readonly type: "snapshotCreated"; readonly snapshotId: OffsetAndEpoch }
-  /** The log now begins at `logStartOffset`: at most the end of the newest snapshot. */
+  /** The log start offset has advanced to `logStartOffset`. It must not exceed the end of the newest snapshot. */
   | { readonly type: "logStartAdvanced"; readonly logStartOffset: Offset }
   /** The downloaded snapshot is verified, durable and loaded. The log is empty and starts at the snapshot's end. */
   | {
     readonly type: "snapshotInstalled";
     readonly snapshotId: OffsetAndEpoch;
-    /** The voter set and kraft.version of the snapshot (offset -1), if it has them. */
+    /** The voter set in the snapshot, with offset -1; null if the snapshot has none. */
     readonly voters: VotersAt | null;
     readonly kraftVersion: KRaftVersionAt | null;
   }
@@ -63,7 +69,7 @@ export type RaftEvent =
   | { readonly type: "resign"; readonly leaderEpoch: LeaderEpoch }
   /** The nodes that most other nodes currently cannot reach. This replica uses shorter timeouts for them. */
   | { readonly type: "unreachable"; readonly ids: ReadonlySet<NodeId> }
-  /** Other nodes that may know the leader, in place of the bootstrap servers. */
+  /** Replaces the bootstrap servers with other nodes that may know the leader. */
   | { readonly type: "servers"; readonly ids: readonly NodeId[] };
 
 export type EventOf<Type extends RaftEvent["type"]> = Extract<RaftEvent, { readonly type: Type }>;

@@ -21,7 +21,7 @@ export interface VoteRequest {
   readonly preVote: boolean;
   readonly replicaKey: ReplicaKey;
   readonly replicaEpoch: LeaderEpoch;
-  /** The replica that the sender wants to reach; id -1 when the request does not say. */
+  /** The voter that the request is addressed to. Its id is -1 if the request does not name one. */
   readonly voterKey: ReplicaKey;
   /** The epoch of the last record of the sender's log, and its log end offset. */
   readonly lastOffsetEpoch: LeaderEpoch;
@@ -41,13 +41,13 @@ export interface EndQuorumEpochRequest {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   readonly leaderEndpoints: readonly Endpoint[];
-  /** The most caught-up replica first. */
+  /** The preferred successors of the leader, with the most caught-up replica first. */
   readonly preferredCandidates: readonly ReplicaKey[];
 }
 
 export interface FetchRequest {
   readonly type: "fetch";
-  /** Id -1 for a consumer, which the leader does not track. */
+  /** The replica that fetches. Its id is -1 for a consumer, whose progress the leader does not track. */
   readonly replicaKey: ReplicaKey;
   readonly currentLeaderEpoch: LeaderEpoch;
   readonly fetchOffset: Offset;
@@ -80,7 +80,10 @@ export interface AddVoterRequest {
   readonly type: "addVoter";
   readonly voter: Voter;
   readonly timeoutMs: number;
-  /** False: answer as soon as the leader has appended the new voter set (KIP-1186). */
+  /**
+   * Whether the leader responds only after the new voter set is committed. If false, it responds right after the append
+   * (KIP-1186).
+   */
   readonly ackWhenCommitted: boolean;
 }
 
@@ -111,7 +114,7 @@ export type RaftRequest =
   | RemoveVoterRequest
   | UpdateVoterRequest;
 
-/** The leader as the sender of a response knows it. */
+/** The fields of every response: the error code, and the leader that the responding node knows. */
 export interface LeaderInfo {
   readonly errorCode: number;
   readonly leaderId: NodeId;
@@ -130,18 +133,24 @@ interface QuorumEpochResponse extends LeaderInfo {
 
 interface FetchAnswer extends LeaderInfo {
   readonly type: "fetch";
-  /** -1 when unknown. */
+  /** The leader's high watermark; -1 if unknown. */
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
-  /** The largest epoch at or below the follower's, and its end offset in the leader's log (KIP-595). */
+  /**
+   * Set if the follower's log diverges (KIP-595). It holds the leader's largest epoch that is not above the follower's
+   * last epoch, and the end offset of that epoch.
+   */
   readonly divergingEpoch: OffsetAndEpoch | null;
-  /** The follower must load this snapshot: the log no longer reaches back to its offset (KIP-630). */
+  /**
+   * The snapshot that the follower must load, because its fetch offset is before the start of the leader's log
+   * (KIP-630).
+   */
   readonly snapshotId: OffsetAndEpoch | null;
 }
 
-/** The leader's answer; the driver adds the records. */
+/** The leader's reply to a Fetch, without the records. The driver adds them. */
 export interface FetchReply extends FetchAnswer {
-  /** Add whole batches from here up to `readTo`; null or equal offsets: no records. */
+  /** The driver adds whole batches from this offset up to `readTo`. It adds none if this is null or equals `readTo`. */
   readonly readFrom: Offset | null;
   readonly readTo: Offset;
 }
@@ -163,7 +172,10 @@ export interface FetchResponse extends FetchAnswer {
   readonly records: FetchedRecords | null;
 }
 
-/** The driver adds the bytes, or SNAPSHOT_NOT_FOUND, or POSITION_OUT_OF_RANGE, when `errorCode` is 0. */
+/**
+ * The leader's reply to FetchSnapshot, without the data. If `errorCode` is 0, the driver adds the bytes, or sets the
+ * error SNAPSHOT_NOT_FOUND or POSITION_OUT_OF_RANGE.
+ */
 export interface FetchSnapshotReply extends LeaderInfo {
   readonly type: "fetchSnapshot";
   readonly snapshotId: OffsetAndEpoch;
@@ -189,7 +201,7 @@ export interface ChangeVoterResponse extends LeaderInfo {
   readonly errorMessage: string | null;
 }
 
-/** The answers of a replica; the driver completes FetchReply and FetchSnapshotReply. */
+/** The replies that a replica sends. The driver adds the data to FetchReply and FetchSnapshotReply. */
 export type RaftReply =
   | VoteResponse
   | QuorumEpochResponse

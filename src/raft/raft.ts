@@ -68,16 +68,18 @@ import { becomeFollower, becomeResigned, becomeUnattached } from "./rules/transi
 import type { Endpoint, LogSummary, OffsetAndEpoch, QuorumDescription, QuorumState } from "./types.ts";
 import type { RaftConfig, Role, Voter } from "./types.ts";
 
-/** The most role changes in one step; more are a bug. */
+/** The maximum number of role changes in one step. Exceeding it indicates a bug. */
 const MAX_TRANSITIONS = 8;
-/** The longest silence in a healthy quorum, as a multiple of the maximum fetch wait. */
+/** The longest expected gap between messages in a healthy quorum, as a multiple of the maximum fetch wait. */
 const MAX_SILENCE_FACTOR = 1.2;
 
 export class Raft {
   readonly #replica: Replica;
   #isStarted = false;
 
-  /** `saved` is what `quorum-state` holds, INITIAL_QUORUM_STATE when there is none. */
+  /**
+   * Creates a replica. `saved` is the content of `quorum-state`, or INITIAL_QUORUM_STATE if that file does not exist.
+   */
   constructor(config: RaftConfig, saved: QuorumState, log: LogSummary) {
     assert(
       log.logEndOffset >= (log.latestSnapshot?.offset ?? 0),
@@ -128,7 +130,7 @@ export class Raft {
     return this.#replica.epoch;
   }
 
-  /** -1 when no leader is known. */
+  /** The id of the current leader; -1 if no leader is known. */
   get leaderId(): NodeId {
     return this.#replica.leaderId;
   }
@@ -137,12 +139,15 @@ export class Raft {
     return this.#replica.leaderInfo().leaderEndpoints;
   }
 
-  /** Everything below is committed. */
+  /** The offset below which all records are committed. */
   get highWatermark(): Offset {
     return this.#replica.highWatermark;
   }
 
-  /** Where the log ends and the epoch of its last record. A flush that begins now makes everything below durable. */
+  /**
+   * The log end offset and the epoch of the last record. A flush that begins now makes all records below this offset
+   * durable.
+   */
   get logEnd(): OffsetAndEpoch {
     return this.#replica.log.end;
   }
@@ -156,7 +161,9 @@ export class Raft {
     return this.#replica.voters.kraftVersion.version;
   }
 
-  /** The epoch of a record in the log, for the id of a snapshot that ends after that record. */
+  /**
+   * Returns the epoch of the record at offset `at`. The id of a snapshot needs the epoch of the snapshot's last record.
+   */
   epochAt(at: Offset): LeaderEpoch {
     return this.#replica.log.epochAt(at);
   }
@@ -247,8 +254,8 @@ export class Raft {
     if (replica.leaderId !== NO_NODE && replica.leaderId !== id && leader !== undefined) {
       return becomeFollower(replica, replica.epoch, leader);
     }
-    // A restarted leader does not resume its old epoch, because it has lost the followers' progress and the held
-    // requests (KIP-595).
+    // A restarted leader does not resume leading its old epoch, because it has lost the followers' progress and the
+    // waiting requests (KIP-595).
     becomeUnattached(replica, replica.epoch);
   }
 
@@ -279,7 +286,7 @@ export class Raft {
     const replica = this.#replica;
     const sent = replica.peers.answered(requestId);
     if (sent === null || sent.request.type !== response.type) return;
-    // The peer is in an earlier epoch and cannot help until it has caught up.
+    // Ignores a response from an earlier epoch and backs off, so that the peer has time to catch up.
     if (response.leaderEpoch < replica.epoch) return replica.peers.backOff(sent.to, replica.nowMs);
     if (!observeLeader(replica, response)) return;
     switch (response.type) {
@@ -293,7 +300,7 @@ export class Raft {
         if (replica.state.role === "resigned") replica.state.unacknowledged.delete(sent.to);
         return;
       default:
-        // The other response types only tell who the leader is.
+        // The other response types only identify the leader, and `observeLeader` has already applied that.
         return;
     }
   }
@@ -315,7 +322,7 @@ export class Raft {
     if (replica.state.role === "leader") becomeResigned(replica);
   }
 
-  /** Polls the current role until it no longer changes. */
+  /** Runs the due work of the current role, and repeats that after each role change. */
   #poll(): void {
     const replica = this.#replica;
     for (let transitions = 0; replica.pending === null && this.#pollRole(); transitions++) {
@@ -352,7 +359,7 @@ export class Raft {
     return Math.min(deadlineMs, replica.shutdownDeadlineMs ?? Infinity);
   }
 
-  /** After the shutdown the state no longer changes, and every request is refused. */
+  /** Handles an event after the shutdown: rejects requests and proposals, and leaves the state unchanged. */
   #refuse(event: RaftEvent): void {
     const replica = this.#replica;
     const info = replica.leaderInfo(BROKER_NOT_AVAILABLE);

@@ -29,13 +29,16 @@ export interface Voter extends ReplicaKey {
   readonly maxKRaftVersion: number;
 }
 
-/** A voter set and the offset of the record that set it; -1 when configuration or a snapshot set it. */
+/** A voter set and the offset of its record. The offset is -1 if the set comes from the configuration or a snapshot. */
 export interface VotersAt {
   readonly offset: Offset;
   readonly voters: readonly Voter[];
 }
 
-/** A finalised kraft.version and the offset of the record that set it; -1 when configuration or a snapshot did. */
+/**
+ * A finalised kraft.version and the offset of its record. The offset is -1 if the version comes from the configuration
+ * or a snapshot.
+ */
 export interface KRaftVersionAt {
   readonly offset: Offset;
   readonly version: number;
@@ -55,7 +58,7 @@ export interface OffsetAndEpoch {
 
 /** The content of `quorum-state` (KIP-595, KIP-853), which a replica must never forget. */
 export interface QuorumState {
-  /** -1 when the epoch has no leader that this replica knows of. */
+  /** The leader of `leaderEpoch`; -1 if this replica knows none. */
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   /** The candidate that this replica voted for in `leaderEpoch`, or null. */
@@ -75,7 +78,7 @@ export interface LogSummary {
   /** The epoch of the record before `logStartOffset`, from the id of the snapshot that ends there; 0 if none. */
   readonly logStartEpoch: LeaderEpoch;
   readonly logEndOffset: Offset;
-  /** The epochs of the records from `logStartOffset` on, ascending. Need not reach back before the start. */
+  /** The start offset of each epoch in the log, in ascending order. Epochs before `logStartOffset` may be left out. */
   readonly epochStarts: readonly EpochStart[];
   /** The newest snapshot. Its records below `logStartOffset` are no longer in the log. */
   readonly latestSnapshot: OffsetAndEpoch | null;
@@ -92,7 +95,7 @@ export interface LogSummary {
 /** The kraft.versions that this implementation supports: from 1 on the voters can change (KIP-853). */
 export const SUPPORTED_KRAFT_VERSIONS = { minKRaftVersion: 0, maxKRaftVersion: 1 } as const;
 
-/** Timeouts are Kafka's `controller.quorum.*` settings. */
+/** The configuration of a raft replica. The timeouts come from Kafka's `controller.quorum.*` settings. */
 export interface RaftConfig {
   readonly localKey: ReplicaKey;
   /** This node's own endpoints, which it announces to others as the leader. */
@@ -113,9 +116,14 @@ export interface RaftConfig {
   readonly namesVoters?: boolean;
   /** controller.quorum.auto.join.enable: an observer that can be a voter requests to become one (KIP-1186). */
   readonly autoJoin?: boolean;
-  /** Whether this node may join a voter set by itself now; true unless given. */
+  /**
+   * Whether this node may automatically join the given voter set now. If the function is absent, joining is allowed.
+   */
   readonly mayJoin?: (voters: readonly Voter[]) => boolean;
-  /** Negative ids that the driver gives to controller.quorum.bootstrap.servers, asked while no leader is known. */
+  /**
+   * The negative ids that the driver assigns to controller.quorum.bootstrap.servers. Raft queries these servers while
+   * it knows no leader.
+   */
   readonly bootstrapServerIds: readonly NodeId[];
   /** controller.quorum.election.timeout.ms; each wait adds a random part of up to the same length. */
   readonly electionTimeoutMs: number;
@@ -139,7 +147,9 @@ export interface RaftConfig {
  */
 export type Role = "unattached" | "prospective" | "candidate" | "leader" | "follower" | "resigned";
 
-/** The progress of a replica as the leader knows it. Times are the leader's; -1 when unknown (KIP-836). */
+/**
+ * The progress of a replica as the leader knows it (KIP-836). Times are on the leader's clock, and are -1 if unknown.
+ */
 export interface ReplicaProgress extends ReplicaKey {
   readonly logEndOffset: Offset;
   /** The replica's own high watermark at its last fetch (KIP-1166); -1 if the fetch did not report it. */

@@ -33,11 +33,11 @@ const PRODUCER_EPOCH_AT = 51;
 const BASE_SEQUENCE_AT = 53;
 export const RECORDS_COUNT_AT = 57;
 /**
- * The size of the batch header; the records follow it. A whole message of magic 0 or 1 may be smaller than this, so
- * fewer bytes may be left at the end of a file.
+ * The size of the batch header, which precedes the records. A complete message of magic 0 or 1 can be shorter than
+ * this, so a valid file may end with fewer bytes.
  */
 export const BATCH_HEADER_BYTES = 61;
-/** Offset and length, which `batchLength` does not count. */
+/** The size of the offset and length fields at the start of a batch. `batchLength` does not include them. */
 export const LOG_OVERHEAD_BYTES = 12;
 /** The smallest value that `batchLength` can have. */
 const MIN_BATCH_LENGTH = BATCH_HEADER_BYTES - LOG_OVERHEAD_BYTES;
@@ -75,18 +75,18 @@ export type BatchFault =
   | "old magic"
   | "bad magic"
   | "crc mismatch"
-  /** An offset that is negative or beyond 2^53-1; from a producer also a negative count. */
+  /** An offset is negative or above 2^53-1, or a producer's batch has a negative record count. */
   | "value out of range"
-  /** From a producer: more or fewer records than offsets. */
+  /** The record count of a producer's batch does not match its offset range. */
   | "counts differ"
-  /** From a producer: attributes name a compression type that does not exist. */
+  /** The attributes of a producer's batch name an unknown compression type. */
   | "unknown compression";
 
 /** The checks of {@link verifyBatch} beyond the format. */
 export interface VerifyOptions {
   /** The largest batch allowed, header included. */
   readonly maxBytes?: number;
-  /** The end of the readable bytes; the end of `bytes` unless given. */
+  /** The position at which the readable bytes end. Defaults to `bytes.length`. */
   readonly end?: number;
   /**
    * Whether the batch comes from a producer. It must then have magic 2, offsets without gaps, at least one record and
@@ -94,7 +94,7 @@ export interface VerifyOptions {
    * whatever else it contains.
    */
   readonly fromProducer?: boolean;
-  /** False skips the checksum, for bytes that were verified before. */
+  /** Set it to false to skip the checksum, for bytes that were already verified. */
   readonly checkCrc?: boolean;
 }
 
@@ -107,7 +107,7 @@ function int16(bytes: Uint8Array, at: number): number {
   return ((bytes[at]! << 24) >> 16) | bytes[at + 1]!;
 }
 
-/** An int64 as the nearest number. */
+/** Reads an int64 as a number. Values beyond 2^53 are rounded. */
 function int64(bytes: Uint8Array, at: number): number {
   const high = int32(bytes, at);
   const low = int32(bytes, at + 4);
@@ -141,7 +141,10 @@ export function headerBytes(remaining: number): number {
   return Math.min(BATCH_HEADER_BYTES, remaining);
 }
 
-/** The whole size of the batch at `at`, header included, as its length field says; the field must be readable. */
+/**
+ * Returns the total size of the batch at `at`, including its header. `bytes` must contain at least the batch's length
+ * field.
+ */
 export function batchBytes(bytes: Uint8Array, at: number): number {
   return LOG_OVERHEAD_BYTES + int32(bytes, at + BATCH_LENGTH_AT);
 }
@@ -185,7 +188,7 @@ function crcAt(magic: number): number {
   return magic === BATCH_MAGIC ? CRC_AT : MESSAGE_CRC_AT;
 }
 
-/** The checksum of the batch at `at`, up to position `to`; {@link extendChecksum} adds the rest. */
+/** Computes the checksum of the batch at `at`, up to position `to`. Use {@link extendChecksum} to add further bytes. */
 export function checksumOf(bytes: Uint8Array, at: number, to: number): number {
   return bytes[at + MAGIC_AT] === BATCH_MAGIC
     ? crc32c(bytes, at + ATTRIBUTES_AT, to)
@@ -206,7 +209,7 @@ function checkOffsets(bytes: Uint8Array, at: number): BatchFault | null {
   return isInRange ? null : "value out of range";
 }
 
-/** The further rules for a batch from a producer. */
+/** Runs the additional checks for a batch from a producer: compression type and record count. */
 function checkSent(bytes: Uint8Array, at: number): BatchFault | null {
   if ((bytes[at + ATTRIBUTES_AT + 1]! & COMPRESSION_MASK) > 4) return "unknown compression";
   const count = int32(bytes, at + RECORDS_COUNT_AT);
@@ -280,11 +283,14 @@ export class BatchView {
     this.at = at;
   }
 
-  /** For a {@link isWrapper wrapper}, the offset of its last record. */
+  /**
+   * The offset of the first record. For a compressed old-format message (see {@link isWrapper}), it is the offset of
+   * the last record instead.
+   */
   get baseOffset(): number {
     return int64(this.bytes, this.at + BASE_OFFSET_AT);
   }
-  /** The size after this field; {@link sizeBytes} is the whole. */
+  /** The value of the length field: the number of bytes after that field. {@link sizeBytes} is the total size. */
   get batchLength(): number {
     return int32(this.bytes, this.at + BATCH_LENGTH_AT);
   }
@@ -309,7 +315,10 @@ export class BatchView {
   get isWrapper(): boolean {
     return this.isMessage && this.compressionId !== 0;
   }
-  /** The checksum (CRC32C; for a message CRC32) as an unsigned number, as written, not verified. */
+  /**
+   * The stored checksum as an unsigned number: CRC32C for a batch, CRC32 for an old-format message. Reading it does not
+   * verify it.
+   */
   get crc(): number {
     return int32(this.bytes, this.at + crcAt(this.magic)) >>> 0;
   }
@@ -332,7 +341,10 @@ export class BatchView {
   get isControl(): boolean {
     return (this.attributes & CONTROL_BIT) !== 0;
   }
-  /** KIP-534: the base timestamp is the time after which compaction may remove the batch's tombstones. */
+  /**
+   * Whether the base timestamp holds the delete horizon: the time after which compaction may remove the batch's
+   * tombstones (KIP-534).
+   */
   get hasDeleteHorizon(): boolean {
     return (this.attributes & DELETE_HORIZON_BIT) !== 0;
   }
@@ -357,7 +369,7 @@ export class BatchView {
       ? messageTimestamp(this.bytes, this.at)
       : long(this.bytes, this.at + MAX_TIMESTAMP_AT);
   }
-  /** -1 when the producer is not idempotent. */
+  /** The producer id; -1 if the producer is not idempotent. */
   get producerId(): Long {
     return this.isMessage ? NO_PRODUCER_ID : long(this.bytes, this.at + PRODUCER_ID_AT);
   }
@@ -367,12 +379,18 @@ export class BatchView {
   get baseSequence(): number {
     return this.isMessage ? NO_SEQUENCE : int32(this.bytes, this.at + BASE_SEQUENCE_AT);
   }
-  /** The sequence of the last record; sequences wrap from 2^31-1 to 0. -1 when there are none. */
+  /**
+   * The sequence number of the last record; -1 if the batch has no sequence numbers. Sequence numbers wrap from 2^31-1
+   * to 0.
+   */
   get lastSequence(): number {
     const base = this.baseSequence;
     return base === NO_SEQUENCE ? NO_SEQUENCE : (base + this.lastOffsetDelta) % 2147483648;
   }
-  /** 1 for a {@link isWrapper wrapper}. */
+  /**
+   * The number of records. It is 1 for any old-format message, even one that wraps several messages (see
+   * {@link isWrapper}).
+   */
   get recordsCount(): number {
     return this.isMessage ? 1 : int32(this.bytes, this.at + RECORDS_COUNT_AT);
   }
@@ -426,8 +444,8 @@ export class BatchCursor extends BatchView {
 }
 
 /**
- * The batches of a range as separate views that may be kept. Throws {@link DecodeError} at the first invalid one. With
- * `partialEnd`, the range may end inside a batch, as in Fetch responses.
+ * Yields a separate view of each batch in `bytes`; the caller may keep the views. Throws {@link DecodeError} at the
+ * first invalid batch. With `partialEnd`, an incomplete last batch is ignored, as Fetch responses require.
  */
 export function* batches(
   bytes: Uint8Array,

@@ -44,7 +44,7 @@ export interface RecordToAppend {
   readonly headers?: readonly RecordHeader[];
 }
 
-/** The state of a batch between two records. */
+/** A saved state of the builder, to which `rewind` can return. */
 interface BatchMark {
   readonly bytes: number;
   readonly count: number;
@@ -55,7 +55,7 @@ interface BatchMark {
 
 const NO_HEADERS: readonly RecordHeader[] = [];
 
-/** The bytes of `value` (32 bits) as a zigzag varint. */
+/** Returns the size in bytes of the 32-bit `value` as a zigzag varint. */
 function varintBytes(value: number): number {
   return uvarintBytes(((value << 1) ^ (value >> 31)) >>> 0);
 }
@@ -64,7 +64,7 @@ function uvarintBytes(value: number): number {
   return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x200000 ? 3 : value < 0x10000000 ? 4 : 5;
 }
 
-/** The bytes of `value` as a zigzag varint. */
+/** Returns the size in bytes of the 64-bit `value` as a zigzag varint. */
 function varlongBytes(value: Long): number {
   let bytes = 1;
   if (typeof value === "bigint") {
@@ -119,7 +119,7 @@ export class BatchBuilder {
     };
   }
 
-  /** Takes out the records that were appended since `mark`. */
+  /** Removes the records that were appended after `mark` was called. */
   rewind({ bytes, count, lastOffsetDelta, baseTimestamp, maxTimestamp }: BatchMark): void {
     this.#records.position = bytes;
     this.#count = count;
@@ -169,7 +169,10 @@ export class BatchBuilder {
     this.#records.writeRaw(body);
   }
 
-  /** Extends the batch to `offset` although its last record has a lower offset, as after compaction. */
+  /**
+   * Sets the batch's last offset to `offset`, which may be above the last record's offset. Compaction uses this to keep
+   * the original offset range.
+   */
   keepLastOffset(offset: number): void {
     const delta = offset - (this.#options.baseOffset ?? 0);
     assert(delta >= this.#lastOffsetDelta, `the last offset of a batch cannot go back to ${offset}`);
@@ -182,8 +185,8 @@ export class BatchBuilder {
   }
 
   /**
-   * The batch, as new bytes. The builder may be reset and used again. `compressed` is the compressed {@link payload},
-   * if the caller already has it.
+   * Builds the batch in a new buffer. The builder may then be reset and reused. Pass `compressed` if {@link payload}
+   * has already been compressed.
    */
   build(compressed?: Uint8Array): Uint8Array<ArrayBuffer> {
     const codec = this.#options.compression ?? "none";
@@ -272,8 +275,8 @@ export function headerOf(batch: BatchView): BatchOptions {
 }
 
 /**
- * An empty batch that keeps the offsets and the largest timestamp of another batch, and by default the producer's last
- * sequence. Compaction writes it when it removes all records of a batch.
+ * Builds an empty batch with the offset range and largest timestamp of `batch`. By default it also keeps the producer's
+ * last sequence number. Compaction writes it when it removes all records of a batch.
  */
 export function emptyBatchOf(batch: BatchView, header = headerOf(batch)): Uint8Array<ArrayBuffer> {
   const builder = new BatchBuilder(header);
@@ -287,7 +290,7 @@ function encodeKeys(headers: readonly RecordHeader[]): readonly Uint8Array[] {
   return headers.length === 0 ? [] : headers.map((header) => encodeUtf8(header.key));
 }
 
-/** The size of a record from its key length on. */
+/** Returns the encoded size of a record's key, value and headers. */
 function bodyBytes(record: RecordToAppend, headerKeys: readonly Uint8Array[]): number {
   let size = nullableBytes(record.key) + nullableBytes(record.value) + varintBytes(headerKeys.length);
   for (let index = 0; index < headerKeys.length; index++) {

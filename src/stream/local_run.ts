@@ -10,7 +10,7 @@ export interface LocalRunOptions {
   readonly wallMs: number;
   /** Called with a copy of every record that a task writes, also to internal topics. */
   written(topic: string, record: SinkRecord): void;
-  /** Returns to continue with the next record, or throws to end the run. */
+  /** Called when a record fails. If it returns, the run continues with the next record; if it throws, the run ends. */
   failed(failure: Failure): void;
   late?(late: LateRecord): void;
   warn?(problem: RecordProblem): void;

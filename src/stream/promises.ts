@@ -2,7 +2,10 @@
 
 import { UsageError } from "../core/errors.ts";
 
-/** Also detects a promise of another realm, as in Jest. */
+/**
+ * Whether `value` is a promise. Checks for a `then` method, so that it also detects promises from another JavaScript
+ * realm, as in Jest.
+ */
 function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof value === "object" &&
     typeof (value as Partial<PromiseLike<unknown>> | null)?.then === "function";

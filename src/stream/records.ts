@@ -10,7 +10,7 @@ export interface Header {
 /** A record of a source topic. Its bytes may be views that are valid during the call only. */
 export interface SourceRecord {
   readonly offset: number;
-  /** Milliseconds since 1970; -1 when it has none. */
+  /** The record's timestamp in milliseconds since 1970; -1 if the record has none. */
   readonly timestamp: Long;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -41,10 +41,13 @@ export interface SinkRecord {
   readonly value: Uint8Array | null;
   readonly timestamp: number;
   readonly headers: readonly Header[];
-  /** For changelogs, the partition of the task; in other topics the key determines the partition. */
+  /**
+   * An explicit target partition. Changelog records use the task's partition. If it is absent, the key determines the
+   * partition.
+   */
   readonly partition?: number | undefined;
   /** Used instead of the key to select the partition, so that all windows of a key are in the same partition. */
   readonly partitionKey?: Uint8Array | undefined;
-  /** The program's choice among `count` partitions. */
+  /** The program's custom partitioner. It returns the record's partition, given the partition `count`. */
   readonly partitioner?: ((count: number) => number) | undefined;
 }

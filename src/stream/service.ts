@@ -4,10 +4,13 @@ import { checked } from "./dsl/options.ts";
 import type { Duration } from "./dsl/groups/windows.ts";
 import { declared } from "./graph/program.ts";
 
-/** The options have the meaning of the flags of `sluice stream run`. */
+/** The options of `start`. Each has the same meaning as the matching flag of `sluice stream run`. */
 export interface StartOptions {
   readonly applicationId: string;
-  /** Brokers as `HOST:PORT`; otherwise those of SLUICE_BOOTSTRAP, or 127.0.0.1:9092. */
+  /**
+   * The bootstrap brokers, as `HOST:PORT`. Defaults to the environment variable SLUICE_BOOTSTRAP, or else to
+   * 127.0.0.1:9092.
+   */
   readonly bootstrap?: string | readonly string[];
   readonly guarantee?: "exactly-once" | "at-least-once";
   readonly deadLetterTopic?: string;
@@ -21,7 +24,7 @@ export interface StartOptions {
   readonly registry?: string;
   /** The name of this instance in the results of queries, such as its URL; `HOST/PID` unless set. */
   readonly instanceName?: string;
-  /** Kafka's client configs, those for TLS and logins included. */
+  /** Kafka client configs, including those for TLS and authentication. */
   readonly configs?: Readonly<Record<string, string | number | boolean>>;
 }
 
@@ -51,11 +54,16 @@ export interface WindowRow<V, K> extends StoreRow<V, K> {
   readonly end: number;
 }
 
-/** The committed rows of a store, from all instances. Lists have at most `limit` rows, 1,000 by default. */
+/**
+ * Queries the committed rows of a store across all instances. Methods that return lists return at most `limit` rows,
+ * 1,000 by default.
+ */
 export interface QueriedStore<V, K> {
-  /** For a store with a history, `asOfMs` is the time to look at. */
+  /**
+   * Returns the value of `key`, or null. For a versioned store, `asOfMs` selects the value that was valid at that time.
+   */
   get(key: K, options?: { readonly asOfMs?: number }): Promise<V | null>;
-  /** The rows from one key to another, both included, in the order of the bytes of their keys. */
+  /** Returns the rows with keys from `from` to `to`, both inclusive, sorted by the bytes of their keys. */
   range(options?: { readonly from?: K; readonly to?: K; readonly limit?: number }): Promise<StoreRow<V, K>[]>;
   /**
    * The windows that start in a time range, or the sessions that end in it. Covers one key, or all keys if `key` is
@@ -78,7 +86,7 @@ export interface RunningStream {
   readonly tasks: readonly string[];
   /** How many records have come too late for this instance. */
   readonly lateRecords: number;
-  /** Returns a function that removes the listener. */
+  /** Adds a listener for `event`. Returns a function that removes the listener. */
   on<Name extends keyof StreamEvents>(event: Name, listener: (value: StreamEvents[Name]) => void): () => void;
   store<V = unknown, K = string>(name: string): QueriedStore<V, K>;
   /** Commits, leaves the group and closes all connections and files. */
@@ -92,8 +100,8 @@ const START_OPTIONS: readonly (keyof StartOptions)[] = [
 ];
 
 /**
- * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
- * import("./app.ts")`. Resolves when the instance has joined its group, and rejects when it cannot start.
+ * Starts a stream program in this process. `declare` is a function that calls `stream` and `table`, or `() =>
+ * import("./app.ts")`. Resolves when the instance has joined its group, and rejects if it cannot start.
  */
 export async function start(declare: () => unknown, options: StartOptions): Promise<RunningStream> {
   checked("start", options, START_OPTIONS);

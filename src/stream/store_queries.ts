@@ -22,14 +22,17 @@ export interface QueriedRow {
   readonly timestamp: number;
   readonly start?: number;
   readonly end?: number;
-  /** Rows sort by this. */
+  /** The sort key of the row in query results. */
   readonly order: string;
 }
 
-/** Returns the key that a text stands for in a store. */
+/** Converts the key text of a query into a key of the store. */
 export type KeyOfText = (text: string, keys: KeyCodec<unknown>) => unknown;
 
-/** Throws {@link UsageError} for a query that this kind of store does not support. */
+/**
+ * Yields the rows of `store` that match `query`. Throws {@link UsageError} if this kind of store does not support the
+ * query.
+ */
 export function* rowsOf(store: Store, query: RowQuery, keyOf: KeyOfText): Generator<QueriedRow> {
   const { key, from, to, sinceMs, untilMs } = query;
   const refuse = (isGiven: unknown, what: string) => {

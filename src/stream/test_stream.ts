@@ -13,11 +13,11 @@ import { serdesOfSource } from "./graph/topology.ts";
 
 /** A record for a topic that the program reads. */
 export interface TestInput {
-  /** None when left out. */
+  /** The record's key; null if omitted. */
   readonly key?: unknown;
-  /** Null is a tombstone. */
+  /** The record's value. Null sends a tombstone. */
   readonly value: unknown;
-  /** Milliseconds since 1970; the time of the test when left out. */
+  /** The record's timestamp in milliseconds since 1970. Defaults to the current time of the test's clock. */
   readonly timestamp?: number;
   readonly headers?: readonly Header[];
 }
@@ -30,7 +30,7 @@ export interface TestOutput<V, K> {
 }
 
 export interface TestOptions {
-  /** Names the internal topics. */
+  /** The application id, which is used in the names of internal topics; "test" by default. */
   readonly applicationId?: string;
   /** The initial time of the clock, in milliseconds since 1970. */
   readonly startMs?: number;
@@ -39,7 +39,7 @@ export interface TestOptions {
 }
 
 export interface StreamTest {
-  /** How many records have come too late for a window, a join or a history. */
+  /** The number of records that arrived too late for a window, a join or a versioned table. */
   readonly lateRecords: number;
   /** The distinct warnings so far, such as for a null key or a rounded integer. */
   readonly warnings: readonly string[];
@@ -52,8 +52,8 @@ export interface StreamTest {
 }
 
 /**
- * Runs the program that `declare` declares. `declare` is a function that calls `stream` and `table`, or `() =>
- * import("./app.ts")`.
+ * Starts a stream program for a test, without a broker. `declare` is a function that calls `stream` and `table`, or `()
+ * => import("./app.ts")`.
  */
 export async function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
   const { applicationId = "test", idleTimeout } = checked("testStream", options, [

@@ -1,6 +1,6 @@
 /**
- * Deletes the local segments that local retention has released. It first checks that the store still has their batches:
- * an object may have disappeared since it was listed, and then the disk has the only copy.
+ * Deletes local segments that local retention has expired. It first checks that remote storage still has them: if an
+ * object has disappeared since the last listing, the local segment is the only copy.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -14,12 +14,12 @@ export interface DiskReleaseParts {
   readonly store: ObjectStore;
   readonly partition: TieredPartition;
   readonly logger: Logger;
-  /** An object is missing, or the request for it has failed. */
+  /** Called when a stored segment is missing, or when the request that checks it fails. */
   readonly onProblem: (error: StoreError) => void;
 }
 
 export class DiskRelease {
-  /** Why the last request failed; null when it did not. */
+  /** The error message of the last run; null if it succeeded. */
   failure: string | null = null;
   readonly #parts: DiskReleaseParts;
   #isRunning = false;
@@ -28,7 +28,10 @@ export class DiskRelease {
     this.#parts = parts;
   }
 
-  /** Raises the log's start offset up to `offset`. Does nothing while an earlier call is running. */
+  /**
+   * Raises the local log start offset toward `offset`, as far as the stored segments are confirmed. Does nothing while
+   * an earlier call is running.
+   */
   async run(log: PartitionLog, inForce: readonly SegmentInForce[], offset: number): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;

@@ -46,10 +46,10 @@ const SUMMARY_INTERVAL_MS = 5_000;
 /** Shared by all partitions of a broker. */
 export interface TierContext {
   readonly store: ObjectStore;
-  /** The same store for the reads of consumers, with caches. */
+  /** The same store as `store`, with caches in front. Consumer reads use it. */
   readonly cachedStore: ObjectStore;
   readonly rights: StoreRights;
-  /** Whether the store is that of another cluster, which this node follows. */
+  /** Whether this node is read-only and serves the store of another cluster. */
   readonly isFollowing: boolean;
   /** Whether the store compresses or encrypts new segments. */
   readonly isEncoding: boolean;
@@ -59,25 +59,28 @@ export interface TierContext {
   readonly logger: Logger;
   readonly memory: ReadMemory;
   readonly brokerId: NodeId;
-  /** Resolves when this number of bytes may be copied. */
+  /** Throttles uploads: resolves when `bytes` more bytes may be uploaded. */
   readonly copyTurn: (bytes: number) => Promise<void>;
 }
 
-/** The partition, as its tier sees it. */
+/** The partition's log and callbacks, as `PartitionTier` needs them. */
 export interface TierOwner {
   readonly log: PartitionLog;
-  /** Whether this broker leads the partition for certain. */
+  /** Whether this broker is certain that it still leads the partition. */
   readonly isLeader: () => boolean;
   /**
-   * Whether this broker has led the partition without remote storage until now. If so, nothing can be missing from the
+   * Whether remote storage was turned on while this broker led the partition. If so, no records can be missing from the
    * store, because any earlier content was abandoned.
    */
   readonly isNew: boolean;
   /** True if the log is empty although the partition has had a leader before. The disk may then have been lost. */
   readonly mayBeLost: boolean;
-  /** Called when requested records have arrived, or cannot be read. */
+  /** Called when a read from remote storage has finished or failed. */
   readonly onCome: () => void;
-  /** Called when the store differs from the known state: {@link PartitionTier.work} then queries the store. */
+  /**
+   * Called when the known state of the store turns out to be outdated. The next {@link PartitionTier.work} lists the
+   * store again.
+   */
   readonly onStale: () => void;
 }
 
@@ -85,7 +88,7 @@ export class PartitionTier {
   readonly reads: TieredReads;
   /** Why the last task of this partition failed; null when it succeeded. */
   #failure: string | null = null;
-  /** The damage that was logged last. */
+  /** The last damage description that was logged, so that it is not logged again. */
   #reported: string | null = null;
   readonly #copies = { copies: 0, copiedBytes: 0, copyErrors: 0 };
   readonly #context: TierContext;
@@ -101,14 +104,17 @@ export class PartitionTier {
    * with the store.
    */
   #ledFrom: number;
-  /** The stored records below this offset were given up when remote storage was turned off. */
+  /** Stored records below this offset are ignored, because they were abandoned when remote storage was turned off. */
   readonly #givenUpTo: number;
-  /** The parts with records that are not deleted. */
+  /** The valid offset ranges of the stored segments, without the segments that lie before the start offset. */
   #inForce: readonly SegmentInForce[] = [];
   #endOffset = -1;
   #isLoaded = false;
   #isEndUnknown: boolean;
-  /** Whether the log and the last listing agree. Until they do, no local segment is deleted. */
+  /**
+   * Whether the local log has been reconciled with the last listing of the store. Until then, no local segment is
+   * deleted.
+   */
   #isReconciled = false;
   #loading: Promise<void> | null = null;
   #reconciling: Promise<void> | null = null;
@@ -159,7 +165,7 @@ export class PartitionTier {
       if (!this.#damage.onFault(key, error)) return;
       this.#use();
     } else if (isDamaged) this.#stored.suspects.add(key + part);
-    // Another leader may have removed the object, or stored another copy.
+    // Lists the store again, because another leader may have removed the object or stored another copy.
     this.#onMissed();
   }
 
@@ -173,7 +179,7 @@ export class PartitionTier {
     return this.#isLoaded;
   }
 
-  /** Whether the store was compared with the log, so that `copiedTo` of the log is right. */
+  /** Whether the local log has been reconciled with the store. Only then is the log's `copiedTo` correct. */
   get isReconciled(): boolean {
     return this.#isReconciled;
   }
@@ -184,8 +190,8 @@ export class PartitionTier {
   }
 
   /**
-   * Whether the partition may have stored records beyond the end of its empty log. If so, nothing may be appended until
-   * the store has responded.
+   * Whether the store may have records beyond the end of the empty local log. If so, nothing may be appended until the
+   * store has been listed.
    */
   get isEndUnknown(): boolean {
     return this.#isEndUnknown;
@@ -217,8 +223,8 @@ export class PartitionTier {
   }
 
   /**
-   * The start offset of the partition, on the disk or in the store. Until the store's start is known, this is the
-   * disk's start.
+   * The start offset of the partition, counting both local and remote records. Until the store has been listed, this is
+   * the local log start offset.
    */
   get startOffset(): number {
     const { logStartOffset } = this.#owner.log;
@@ -227,7 +233,7 @@ export class PartitionTier {
       : logStartOffset;
   }
 
-  /** The records below this offset were deleted by a recorded decision. */
+  /** The offset below which records were deleted on purpose, so that their absence is not a loss. */
   get #start(): number {
     return Math.max(this.#stored.start, this.#givenUpTo);
   }
@@ -240,10 +246,14 @@ export class PartitionTier {
     return gapsIn(this.#inForce, { from: this.startOffset, to: this.#owner.log.logStartOffset });
   }
 
-  /** The gaps, and the offsets before the partition's start whose deletion is not recorded. */
+  /**
+   * The offset ranges that are lost: neither stored nor on the disk, although no deletion was recorded. This includes
+   * ranges before the first stored record.
+   */
   get missing(): OffsetRange[] {
     const [first] = this.#inForce;
-    // Detects segments that Kafka stored, because Kafka does not record its deletions in the store.
+    // If Kafka stored the first segment, earlier offsets do not count as lost, because Kafka does not record its
+    // deletions in the store.
     const isOfKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
     if (!this.#isLoaded || isOfKafka || this.#context.isFollowing) return this.#gaps;
     return gapsIn(this.#inForce, { from: this.#start, to: this.#owner.log.logStartOffset });
@@ -254,8 +264,8 @@ export class PartitionTier {
   }
 
   /**
-   * The offset after the last record that the store has held at any time since this broker became leader; -1 if there
-   * was none.
+   * The end offset of the stored records, as last seen by this leader; -1 if it has seen none. It keeps its value after
+   * all segments are removed.
    */
   get endOffset(): number {
     return this.#endOffset;
@@ -267,12 +277,12 @@ export class PartitionTier {
     return epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
   }
 
-  /** Whether the store has, or may have, a record that is no longer on the disk. */
+  /** Whether `offset` is before the local log and may be in remote storage. */
   mayHold(offset: number): boolean {
     return offset < this.#owner.log.logStartOffset && (!this.#isLoaded || offset >= this.startOffset);
   }
 
-  /** The parts of the stored segments that count, ascending. */
+  /** The valid offset ranges of the stored segments, in ascending order. */
   get inForce(): readonly SegmentInForce[] {
     return this.#inForce;
   }
@@ -282,12 +292,12 @@ export class PartitionTier {
     return this.#stored.hasDiscards;
   }
 
-  /** A text that changes with the partition's objects. */
+  /** A fingerprint of the partition's stored objects, which changes when they change. */
   get version(): string {
     return this.#stored.version;
   }
 
-  /** Lists the objects again, because another cluster writes them. Throws StoreError. */
+  /** Lists the partition's objects again, for example to see what another cluster has written. Throws StoreError. */
   refresh(): Promise<void> {
     return this.#loading ??= this.#load().finally(() => this.#loading = null);
   }
@@ -297,15 +307,17 @@ export class PartitionTier {
     if (!this.#isLoaded) await this.refresh();
   }
 
-  /** Does all work that is due now. Throws StoreError and DiskError. */
+  /**
+   * Runs the partition's due work: listing, retention, repairs, cleanup and uploads. Throws StoreError and DiskError.
+   */
   async work(): Promise<void> {
     const isDue = this.#schedule.isDue({ hasGaps: this.#gaps.length > 0 }) || this.#stored.isHistoryChanged;
     if (!this.#isLoaded || isDue) await this.refresh();
     const { log, isLeader } = this.#owner;
     if (!isLeader()) return;
     await this.#whenReconciled();
-    // Copies only up to the current end offset. Records produced in the meantime must wait, so that other partitions
-    // get their turn.
+    // Uploads only up to the current log end offset. Newer records wait for the next round, so that a busy partition
+    // does not starve the others.
     const { logEndOffset } = log;
     try {
       await this.expire();
@@ -315,7 +327,8 @@ export class PartitionTier {
       const keepsOrphans = this.missing.length > 0 || uncopiedSegments(log).length > 0;
       await this.#stored.removeNeedless({ keepsOrphans });
     } finally {
-      // Copies even if the steps above failed. A bucket may deny removals, and this must not make the disk fill up.
+      // Uploads even if the cleanup failed. Otherwise a bucket that denies removals would stop uploads, and the local
+      // disk would fill up.
       await this.#copyUpTo(logEndOffset);
     }
   }
@@ -361,7 +374,10 @@ export class PartitionTier {
     this.#isEndUnknown = false;
   }
 
-  /** Resolves when this leader may write to the store, and the store agrees with its log. Throws StoreError. */
+  /**
+   * Confirms that this leader may write to the store, and reconciles the store with its log if necessary. Throws
+   * StoreError.
+   */
   async #whenReconciled(): Promise<void> {
     try {
       await this.#context.rights.confirm();
@@ -383,8 +399,8 @@ export class PartitionTier {
       throw new StoreError(`${this.#name} may have another leader`);
     }
     await discardDiverging(this.#parts);
-    // Moves the partition's start back to the end of the log. After an unclean election the log may end before the
-    // partition's start, and new records would then count as deleted.
+    // Lowers the stored start offset if it is beyond the end of this leader's log. This can happen after an unclean
+    // election, and new records would then count as deleted.
     if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
     this.#ledFrom = Infinity;
     await this.#stored.raiseStart(this.#givenUpTo);
@@ -394,8 +410,8 @@ export class PartitionTier {
   }
 
   /**
-   * A former leader may have deleted local segments that the store does not list yet. Until the store lists them, reads
-   * must fail instead of reporting these records as deleted.
+   * Throws if the first listing may be incomplete. A former leader may have uploaded and locally deleted segments that
+   * the store does not list yet. Reads must then fail instead of treating those records as deleted.
    */
   #requireWhole(): void {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
@@ -424,13 +440,14 @@ export class PartitionTier {
   }
 
   /**
-   * Copies the next closed segment that ends below the last stable offset. False when there is none. Throws StoreError
-   * and DiskError.
+   * Uploads the next closed segment that ends below the last stable offset. Returns false if there is none. Throws
+   * StoreError and DiskError.
    */
   async copyNext(): Promise<boolean> {
     const { log } = this.#owner;
     if (!this.#isReconciled) return false;
-    // The log may have moved to another directory, or its start offset may have advanced.
+    // Recomputes the uploaded range first, because the log may have moved to another directory or advanced its start
+    // offset.
     this.#use();
     const copied = await copyNextSegment(log, this.#parts);
     if (copied === null || this.#isClosed) return false;
@@ -438,7 +455,8 @@ export class PartitionTier {
     this.#copies.copiedBytes += copied.sizeBytes;
     this.#stored.add(copied);
     this.#use();
-    // The copy must advance `copiedTo`. Otherwise the same segment would be copied again and again.
+    // Fails if the upload did not advance `copiedTo`, because the same segment would otherwise be uploaded again and
+    // again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
       `${this.#name}: the upload up to offset ${copied.endOffset} is ignored because of its leader epochs`,
@@ -456,28 +474,33 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the log's start offset to the store's start offset. A former leader must not do this. The offsets that its
-   * successor has deleted would count as replicated, including the former leader's own records at those offsets, which
-   * no other replica has.
+   * Raises the local log start offset to `offset`, but only on the current leader. A deposed leader may have records
+   * below `offset` that no other replica has, and raising the start would make them count as replicated.
    */
   #beginLog(offset: number): void {
     const { log, isLeader } = this.#owner;
     if (offset > log.logStartOffset && isLeader()) log.expireTo(offset, log.config.fileDeleteDelayMs);
   }
 
-  /** Raises the start offset, for this leader and all later ones. Throws StoreError. */
+  /**
+   * Raises the partition's start offset and records it in the store, so that later leaders also use it. Throws
+   * StoreError.
+   */
   async raiseStart(offset: number): Promise<void> {
     await this.#whenReconciled();
     await this.#stored.raiseStart(offset);
     this.#use();
   }
 
-  /** Continues without the missing records, for this leader and all later ones. Throws StoreError. */
+  /**
+   * Accepts the loss of the missing records and records that in the store, so that this and later leaders skip them.
+   * Throws StoreError.
+   */
   async acceptLoss(): Promise<void> {
     if (this.missing.length === 0) return;
     await this.#whenReconciled();
     for (const range of this.missing) {
-      // These batches are not lost; only their manifest has to be rebuilt.
+      // Refuses to accept the loss if the batches may still exist and only their manifest has to be rebuilt.
       if (this.#damage.mayRepair({ inForce: this.#inForce, missing: [range] })) {
         throw new StoreError(`${this.#name}: the records from offset ${range.from} on are being repaired`);
       }
@@ -490,7 +513,7 @@ export class PartitionTier {
     }
   }
 
-  /** Verified batches from `offset` on, for the repair of the disk's copy. Throws StoreError. */
+  /** Reads verified batches from remote storage, starting at `offset`, to repair the local log. Throws StoreError. */
   async batchesFrom(offset: number): Promise<Uint8Array> {
     const { bytes } = await this.#loader.load(offset, undefined);
     const cursor = new BatchCursor(bytes);
@@ -498,7 +521,10 @@ export class PartitionTier {
     return bytes.subarray(0, 0);
   }
 
-  /** The first record whose timestamp is at or after `timestampMs`, among the records that are only in the store. */
+  /**
+   * Searches the records that exist only in remote storage for the first one with a timestamp at or after
+   * `timestampMs`.
+   */
   async offsetForTimestamp(timestampMs: Long): Promise<TimestampSearch> {
     await this.whenLoaded();
     const { log } = this.#owner;
@@ -509,7 +535,8 @@ export class PartitionTier {
         const stretch = await this.reads.stretchAt(offset);
         const wanted = { timestampMs, startOffset: offset };
         const found = await recordInBatches(stretch.bytes, wanted, this.#context.platform);
-        // If the result directly follows a gap, the first matching record may be one of the missing records.
+        // Returns an error if the found record directly follows a gap, because the correct result may be one of the
+        // missing records.
         if (typeof found === "object" && this.#gaps.some((gap) => gap.to === found?.offset)) {
           return "storage-error";
         }
@@ -520,7 +547,7 @@ export class PartitionTier {
     return null;
   }
 
-  /** This broker is no longer the leader. */
+  /** Stops this tier's work. Called when the broker is no longer the partition's leader. */
   close(): void {
     this.#isClosed = true;
     this.#owner.log.giveUpCopied = null;
@@ -533,10 +560,11 @@ export class PartitionTier {
   }
 
   #use(): void {
-    // A closed tier reports nothing. Another tier, or none, may now be responsible for reporting the copied offsets.
+    // A closed tier must not update the log's `copiedTo`, because a newer tier may be responsible for it now.
     if (this.#isClosed) return;
     const { log } = this.#owner;
-    // The log of a following node knows the epochs of the other cluster only up to its own end offset.
+    // A read-only node does not check segments against its own log, because that log lacks the other cluster's newer
+    // epochs.
     const lineage = this.#context.isFollowing ? ANY_LINEAGE : log;
     const select = (segments: readonly SegmentEntry[]) => segmentsInForce(segments, lineage);
     const parts = this.#damage.choose(this.#stored.all, select);

@@ -17,21 +17,21 @@ export interface CopierParts extends RemovalParts {
   readonly stored: StoredSegments;
   readonly brokerId: NodeId;
   readonly isEncoding: boolean;
-  /** Resolves when this number of bytes may be copied. */
+  /** Throttles uploads: resolves when `bytes` more bytes may be uploaded. */
   readonly copyTurn: (bytes: number) => Promise<void>;
   /** Whether this broker still leads the partition. */
   readonly isLeader: () => boolean;
 }
 
-/** The closed segments that wait for their copy. */
+/** Returns the closed segments that have not been uploaded yet. */
 export function uncopiedSegments(log: PartitionLog): Segment[] {
   if (log.config.tier?.isCopyDisabled === true) return [];
   return log.segments.list.filter((one) => one !== log.active && log.endOf(one) > log.copiedTo);
 }
 
 /**
- * Copies the next closed segment that ends below the last stable offset. Null when there is none. Throws StoreError and
- * DiskError.
+ * Uploads the next closed segment that ends below the last stable offset. Returns null if no segment is due. Throws
+ * StoreError and DiskError.
  */
 export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Promise<TieredSegment | null> {
   const { store, partition, stored, brokerId, clock, rights } = parts;
@@ -52,7 +52,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     ...{ log, segment, brokerId, partition, isEncoded: parts.isEncoding },
     newId: (lastCrc) => stored.newId(lastCrc),
     isWanted: () => parts.isLeader() && clock.monotonicMs() < untilMs,
-    // If this node may not remove the object yet, a sweep removes it later.
+    // Removes an abandoned upload only if this node may remove objects now. Otherwise a later cleanup removes it.
     remove: async (key, reason) => {
       if (rights.mayRemove(key)) await removeSegment(parts, key, reason);
     },

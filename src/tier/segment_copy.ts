@@ -30,26 +30,26 @@ export interface SegmentCopy {
   readonly log: PartitionLog;
   readonly segment: Segment;
   readonly partition: TieredPartition;
-  /** Makes the id, from the CRC of the last batch. */
+  /** Creates the segment's id from the CRC of its last batch. */
   readonly newId: (lastCrc: number) => Uuid;
-  /** Whether the store may compress or encrypt it. */
+  /** Whether the store may compress or encrypt the segment. */
   readonly isEncoded: boolean;
   readonly brokerId: NodeId;
-  /** Whether the copy may still take effect. */
+  /** Returns whether the upload should still be completed. It is checked before the manifest is stored. */
   readonly isWanted: () => boolean;
-  /** Removes the objects of a copy that does not count. */
+  /** Removes the objects of a failed or abandoned upload. */
   readonly remove: (key: string, reason: string) => Promise<void>;
 }
 
 /**
- * Resolves when the copy is durable and has its manifest, or with null when the copy is no longer wanted. The objects
- * of a failed copy are removed immediately. If the process ends or the store fails, a later sweep removes them. Throws
- * StoreError, and DiskError of the log.
+ * Uploads a segment, and resolves when it is durable and has its manifest. Resolves with null if the upload is no
+ * longer wanted. The objects of a failed upload are removed at once if possible, or else by a later cleanup. Throws
+ * StoreError, or DiskError if the local log fails.
  */
 export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promise<TieredSegment | null> {
   const { partition, segment, log, log: { truncations } } = copy;
   const endOffset = log.endOf(segment);
-  // The segment's records may also be deleted during the copy.
+  // Abandons the upload if the log is truncated or the segment's records are deleted while it runs.
   const isWanted = () => log.truncations === truncations && log.logStartOffset < endOffset && copy.isWanted();
   // Does not store a segment that is corrupt on this disk, because another replica may have an intact copy.
   const { fault, lastCrc } = await scanned(copy);
@@ -68,8 +68,8 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
       return described;
     }
   } catch (error) {
-    // Keeps the objects if the manifest may have been stored, even without a response. Another leader may already rely
-    // on the segment.
+    // Keeps the objects if the failed request was the upload of the manifest. The manifest may have been stored anyway,
+    // and another leader may already rely on the segment.
     if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
@@ -87,7 +87,10 @@ async function scanned({ log, segment }: SegmentCopy): Promise<{ fault: string |
   };
 }
 
-/** While the file is in use, the indexes stay in memory, too. */
+/**
+ * Uploads the batches and the indexes of a segment. The caller holds the segment's file open, which also keeps its
+ * indexes in memory.
+ */
 async function copyFiles(
   store: ObjectStore,
   copy: SegmentCopy & { readonly id: Uuid },
@@ -110,7 +113,8 @@ async function copyFiles(
 async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy & { readonly id: Uuid }) {
   await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   const endOffset = log.endOf(segment);
-  // Lost records have no epoch, so they are assigned the next known epoch.
+  // Selects the leader epochs of the segment. The first known epoch is always included, because it also stands in for
+  // earlier, lost records that have no epoch.
   const epochs = log.epochs.entries.filter(({ startOffset }, index) =>
     startOffset < endOffset || index === 0
   );
@@ -121,8 +125,8 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
       new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
-    // Includes transactions whose markers are in later segments. The next leader's log may begin before such a marker.
-    // That leader would then not know that records in this segment belong to the transaction.
+    // Lists all aborted transactions with records in this segment, even if their markers are in later segments. The
+    // next leader's log may begin between the records and the marker, so that leader could not connect them.
     transaction: TxnIndex.of(abortedTransactions(log, segment.baseOffset, { endOffset })).encode(),
   };
   const { indexes, ranges } = joinIndexes(parts);
@@ -143,8 +147,8 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
 }
 
 /**
- * The epochs with records from `offset` on. The first epoch begins at `offset`. As in Kafka, this also shows which part
- * of the segment was deleted before the copy.
+ * Returns the leader epochs that have records from `offset` on, with the first one starting at `offset`. As in Kafka,
+ * that start offset shows which leading records were deleted before the upload.
  */
 function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegment["epochs"] {
   const first = epochs.findLastIndex(({ startOffset }) => startOffset <= offset);
@@ -154,7 +158,7 @@ function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegmen
   }));
 }
 
-/** The object that holds the indexes, and their positions in it. */
+/** Concatenates a segment's indexes into one object. Returns its content and the byte range of each index. */
 export function joinIndexes(parts: { readonly [Part in keyof IndexRanges]: Uint8Array }) {
   const ranges: { -readonly [Part in keyof IndexRanges]: IndexRanges[Part] } = { ...NO_RANGES };
   let position = 0;

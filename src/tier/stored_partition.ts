@@ -27,13 +27,13 @@ export interface StoredPartition extends Manifests {
   readonly topicId: Uuid;
   readonly index: number;
   readonly objects: PartitionObjects;
-  /** The parts in force of the segments that have a manifest and all their batches. */
+  /** The valid offset ranges of the segments that have a manifest and all their batches. */
   readonly inForce: readonly SegmentInForce<TieredSegment>[];
   /** The keys of the segments that have a manifest but lack some batches. Deleted segments are left out. */
   readonly withoutBatches: readonly string[];
-  /** The objects with batches that have no usable manifest, and that no leader has discarded. */
+  /** The `.log` objects that have no usable manifest and that no leader has discarded. */
   readonly withoutManifest: readonly StoredObject[];
-  /** The records below this offset were deleted by a recorded decision. */
+  /** The offset below which records were deleted on purpose, according to the start markers. */
   readonly deletedTo: number;
   readonly startOffset: number;
   /** The offset after the last record that the store is known to have had. */
@@ -92,7 +92,7 @@ async function readPartition(
   };
 }
 
-/** The segments in the summary, which also lists segments whose objects are all gone. */
+/** Returns the segments listed in the partition's summary. They include segments whose objects have all been lost. */
 async function summaryOf(
   store: ObjectStore,
   partition: TieredPartition,

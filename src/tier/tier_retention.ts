@@ -1,4 +1,4 @@
-/** Retention of a partition with remote storage: over the store and the disk together. */
+/** Applies retention to a partition with remote storage, counting remote and local segments together. */
 
 import { sum } from "../core/collections/lists.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
@@ -6,7 +6,7 @@ import { newestMs } from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
-/** The offset after the last of the oldest segments that retention deletes; 0 for none. */
+/** Returns the offset before which retention deletes all records; 0 if it deletes nothing. */
 export async function retainedFrom(
   log: PartitionLog,
   stored: readonly SegmentInForce[],
@@ -41,7 +41,7 @@ function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   }
 }
 
-/** The approximate size of a part of a segment. */
+/** Estimates the size in bytes of a segment's valid range, from its share of the segment's offsets. */
 export function sizeOf({ segment, from, to }: SegmentInForce): number {
   return segment.sizeBytes * (to - from) / (segment.endOffset - segment.baseOffset);
 }

@@ -1,11 +1,14 @@
-/** Time limits for work on a store. After these times, other nodes may clean up the leftovers of that work. */
+/**
+ * Time limits for work on a store. Once a limit has passed, other nodes may remove the objects that the work left
+ * behind.
+ */
 
 export interface TierTimes {
-  /** The timeout of a copy. */
+  /** The timeout of a segment upload. */
   readonly copyMs: number;
   /**
-   * The interval at which a leader lists the objects of a partition. An object that belongs to no segment in two
-   * listings is an orphan. So the interval must be longer than a copy plus the last request of an aborted copy.
+   * The interval at which a leader lists all objects of a partition. An object that belongs to no segment in two such
+   * listings is removed. So the interval must exceed the upload timeout plus the duration of one more request.
    */
   readonly sweepMs: number;
   /** The maximum delay before a stored object appears in listings. */

@@ -3,7 +3,10 @@
 import type { Network } from "./network.ts";
 import type { TlsClientSide } from "./tls.ts";
 
-/** `side` is called for each connection, so that new certificates apply to the next one. */
+/**
+ * Wraps `network` so that outgoing connections use TLS. Calls `side` for each connection, so that new certificates
+ * apply to the next connection.
+ */
 export function secureNetwork(network: Network, side: () => TlsClientSide): Network {
   return {
     listen: (address, options) => network.listen(address, options),

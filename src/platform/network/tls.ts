@@ -1,6 +1,6 @@
 /**
- * The interface for TLS: takes the certificate and trusted authorities of this side, and returns the identity of the
- * other.
+ * The TLS interface of the platform. It takes the local certificate and the trusted authorities, and reports the
+ * identity of the peer.
  */
 
 /** The supported versions of TLS, the oldest first. */
@@ -9,15 +9,15 @@ export type TlsVersion = (typeof TLS_VERSIONS)[number];
 
 /** The keys, certificates and settings of one side of TLS. Keys and certificates are PEM texts. */
 export interface TlsMaterial {
-  /** The private key, not encrypted; null on a client that shows no certificate. */
+  /** The unencrypted private key; null on a client that presents no certificate. */
   readonly key: string | null;
-  /** The certificate of the key, then those of the authorities that issued it. */
+  /** The certificate chain: the certificate for `key`, followed by the certificates of its issuers. */
   readonly chain: string | null;
-  /** The certificates of the trusted authorities; null trusts those of the runtime. */
+  /** The certificates of the trusted authorities. Null selects the default trust store of the runtime. */
   readonly trusted: string | null;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
-  /** OpenSSL's names of the cipher suites that are allowed; empty allows the runtime's. */
+  /** The allowed cipher suites, by their OpenSSL names. An empty list selects the runtime's defaults. */
   readonly ciphers: readonly string[];
 }
 
@@ -28,7 +28,10 @@ export interface TlsContext {
 
 /** Loads keys and certificates. */
 export interface Tls {
-  /** Rejects with `UsageError` when they are invalid. The message contains no part of the key. */
+  /**
+   * Creates a TLS context. Rejects with `UsageError` if a key or certificate is invalid. The error message contains no
+   * part of the key.
+   */
   context(material: TlsMaterial): Promise<TlsContext>;
 }
 

@@ -9,7 +9,7 @@ export interface BackoffOptions {
 
 /** The maximum retry back-off of producers and consumers, unless their initial back-off is already longer. */
 export const MAX_RETRY_MS = 1_000;
-/** The share of the wait that is random, in either direction. */
+/** The jitter: each back-off varies randomly by up to this fraction, up or down. */
 const JITTER = 0.2;
 
 /** The back-off before attempt `attempt`, in milliseconds; the first retry has number 1. */

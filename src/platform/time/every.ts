@@ -2,7 +2,10 @@
 
 import type { Timer, Timers } from "../platform.ts";
 
-/** Calls `task` from now on, with a pause of `intervalMs` before each time, until the timer is cancelled. */
+/**
+ * Calls `task` repeatedly until the returned timer is cancelled. Waits `intervalMs` before each call, including the
+ * first.
+ */
 export function every(timers: Timers, intervalMs: number, task: () => void): Timer {
   let isCancelled = false;
   const run = () => {

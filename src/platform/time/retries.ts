@@ -8,12 +8,12 @@ export interface RetryOptions {
   readonly timeoutMs?: number;
   /** The first back-off, in milliseconds. */
   readonly backoffMs?: number;
-  /** The longest back-off, in milliseconds; by default that of Kafka's clients. */
+  /** The maximum back-off, in milliseconds. The default is the same as in Kafka's clients. */
   readonly maxBackoffMs?: number;
 }
 
 export class Retries {
-  /** When the next attempt may begin after {@link postpone}, on the monotonic clock. */
+  /** The earliest time for the next attempt, on the monotonic clock. {@link postpone} sets it. */
   notBeforeMs = 0;
   readonly #platform: Pick<Platform, "clock" | "timers" | "random">;
   readonly #options: RetryOptions;
@@ -22,14 +22,14 @@ export class Retries {
   /** The back-off before the next attempt; null until it is first needed. */
   #waitMs: number | null = null;
 
-  /** The time counts from now on. */
+  /** The retry timeout starts when the object is created. */
   constructor(platform: Pick<Platform, "clock" | "timers" | "random">, options: RetryOptions = {}) {
     this.#platform = platform;
     this.#options = options;
     this.#startMs = platform.clock.monotonicMs();
   }
 
-  /** Whether the next attempt begins within `timeoutMs` after the start. */
+  /** Whether the next attempt, after its back-off, would begin at most `timeoutMs` after this object was created. */
   isWithin(timeoutMs: number): boolean {
     return this.#platform.clock.monotonicMs() + this.#nextWaitMs() - this.#startMs <= timeoutMs;
   }
@@ -45,13 +45,16 @@ export class Retries {
     return true;
   }
 
-  /** Sets {@link notBeforeMs} after a failure, for callers that do something else meanwhile. */
+  /**
+   * Sets {@link notBeforeMs} to the end of the next back-off. Use it after a failure if the caller does other work
+   * instead of sleeping.
+   */
   postpone(): void {
     this.notBeforeMs = this.#platform.clock.monotonicMs() + this.#nextWaitMs();
     this.#waitMs = null;
   }
 
-  /** After a success the next failure counts as the first one. */
+  /** Resets the back-off to its initial value. Call it after a success. */
   reset(): void {
     this.#failures = 0;
   }

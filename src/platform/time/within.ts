@@ -2,7 +2,10 @@
 
 import type { Timers } from "../platform.ts";
 
-/** The value of `result`; null when it takes longer than `timeoutMs`. The underlying operation then continues. */
+/**
+ * Resolves with the value of `result`, or with null after `timeoutMs`. A timeout does not cancel the underlying
+ * operation.
+ */
 export function within<T>(
   timers: Pick<Timers, "after">,
   timeoutMs: number,

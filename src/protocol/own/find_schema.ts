@@ -10,8 +10,8 @@ const findSchemaRequest = message("FindSchemaRequest", {
   flexible: "0+",
   fields: {
     /**
-     * If an id or a GUID is given, this is the usual subject of the records. Otherwise it is the subject whose newest
-     * version is requested.
+     * The subject whose latest version is requested. If the request has an id or a GUID, this is instead the subject
+     * that the records normally use.
      */
     subject: string("0+"),
     id: int32("0+", { default: -1 }),
@@ -35,7 +35,7 @@ const findSchemaResponse = message("FindSchemaResponse", {
     schema: bytes("0+"),
     /** The subjects that have this schema, as far as the client may see them. */
     subjects: arrayOf(string, "0+"),
-    /** All schemas that this schema needs, each before the schemas that use it. */
+    /** The schemas that this schema references, in dependency order: each comes before the schemas that use it. */
     references: array("0+", { name: string("0+"), schema: bytes("0+") }),
   },
 });

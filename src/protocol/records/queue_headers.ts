@@ -1,9 +1,15 @@
 /** The headers of records that share groups read or write. All values are text. */
 
-/** When a record is due, in milliseconds since 1970. Only groups with `share.delayed.delivery.enable` wait for it. */
+/**
+ * The header with a record's delivery time, in milliseconds since 1970. Only groups with
+ * `share.delayed.delivery.enable` delay the record until then.
+ */
 export const DELIVER_AT_HEADER = "sluice-deliver-at";
 
-/** The headers of a dead letter, in order (KIP-1191). `reason` comes from a worker, and only Sluice writes it. */
+/**
+ * The headers of a dead-letter record, in order (KIP-1191). The `reason` header is a Sluice extension, and its text
+ * comes from a worker.
+ */
 export const DeadLetterHeader = {
   topic: "__dlq.errors.topic",
   partition: "__dlq.errors.partition",

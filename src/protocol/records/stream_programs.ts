@@ -1,6 +1,6 @@
 /** The topics of deployed stream programs. */
 
-/** The programs, and their status on each broker. */
+/** The topic that stores the deployed stream programs and their status on each broker. */
 export const PROGRAMS_TOPIC = "__sluice_streams";
 /**
  * The topic for the programs' output. The key is the program's name, and the header "broker" says where the program

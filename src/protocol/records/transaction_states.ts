@@ -1,4 +1,4 @@
-/** The states of transactions as `__transaction_state` numbers them. */
+/** The numeric codes of transaction states in `__transaction_state`. */
 
 /** The stored states, indexed by their numbers. */
 export const storedTransactionStates = [

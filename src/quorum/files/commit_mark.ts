@@ -1,8 +1,8 @@
 /**
- * Records the committed end offset of the metadata log as this node has seen it, in a file beside the log's directory.
- * If the log ends before this mark at the next start, it has lost committed records. The same is true of a leader whose
- * log ends before the mark. The mark follows the log within a second, and never passes the log's durable end. Kafka
- * ignores the file.
+ * The name of the commit mark file, which lies beside the metadata log's directory. It stores the highest committed
+ * offset that this node has seen. If the local log at the next start, or a leader's log, ends before this offset, that
+ * log has lost committed records. The file is updated within a second of a commit, and never points past the durable
+ * end of the log. Kafka ignores the file.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -22,7 +22,7 @@ const SAVE_DELAY_MS = 1000;
 
 /** The end of the committed records. */
 export interface Committed extends OffsetAndEpoch {
-  /** The number of voters at that time. */
+  /** The number of voters when the offset was committed. */
   readonly voters: number;
 }
 
@@ -35,14 +35,14 @@ interface CommitMarkParts extends Pick<Platform, "disk" | "timers"> {
 
 export class CommitMark {
   readonly path: string;
-  /** The mark of the last process; null when there is none. */
+  /** The commit mark that was read from the file at startup; null if there was none. */
   found: Committed | null;
   readonly #parts: CommitMarkParts;
   readonly #writes = new SharedRuns(() => this.#write());
   #unsaved: Committed | null = null;
   #timer: Timer | null = null;
 
-  /** Reads the file. A corrupt one is reported and ignored. Throws DiskError. */
+  /** Reads the commit mark file. A corrupt file is logged and ignored. Throws DiskError. */
   constructor(parts: CommitMarkParts) {
     this.#parts = parts;
     this.path = `${parts.directory}/${COMMIT_MARK}`;
@@ -53,7 +53,7 @@ export class CommitMark {
     }
   }
 
-  /** Moves the mark forward; the file follows soon. */
+  /** Advances the commit mark, and schedules a write of the file. */
   advance(committed: Committed): void {
     if (committed.offset <= (this.found?.offset ?? 0)) return;
     this.#unsaved = committed;
@@ -66,7 +66,10 @@ export class CommitMark {
     return this.#writes.run();
   }
 
-  /** Gives up the records that the last process saw committed. Throws DiskError. */
+  /**
+   * Deletes the commit mark, which accepts the loss of committed records that are missing from the log. Throws
+   * DiskError.
+   */
   remove(): void {
     this.found = null;
     this.#parts.disk.remove(this.path);
@@ -87,7 +90,8 @@ export class CommitMark {
       await disk.writeFileAtomic(this.path, encodeUtf8(lineOf(committed)));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // A full disk and a lack of open files are reported elsewhere.
+      // Logs only at debug level if the disk is full or no file descriptors are left, because those errors are reported
+      // elsewhere.
       logger[error.isPassing ? "debug" : "warn"]("could not save the commit mark", {
         reason: messageOf(error),
       });
@@ -96,9 +100,9 @@ export class CommitMark {
 }
 
 /**
- * Compares a log that was just opened with its commit mark. If records are missing, the other controllers still have
- * them. If there is no other controller, throws {@link UsageError}. The node must not start then, because it would not
- * know its newer topics.
+ * Checks a newly opened metadata log against its commit mark. If committed records are missing, logs a warning, because
+ * they can be fetched from another controller. If there is no other controller, throws {@link UsageError}: the node
+ * must not start without its newest topics.
  */
 export function checkCommitted(
   log: MetadataLog,
@@ -114,8 +118,8 @@ export function checkCommitted(
   if (found.voters > 1) {
     return logger.warn(`${lost}: waiting for a controller that has them. If none has, ${accept} and restart`);
   }
-  // If the whole metadata directory was deleted, that counts as the operator's decision too. The node then sets the
-  // unknown partitions aside and reports them.
+  // A deleted metadata directory means that the operator accepts the loss, so the mark is removed. The node later sets
+  // the unknown partitions aside and reports them.
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(`${lost}, and no other controller has a copy: restore a backup, or, ${accept}`);
@@ -134,7 +138,7 @@ export function checkTruncation(endOffset: Offset, { found, path }: CommitMark):
   );
 }
 
-/** The three numbers, and their checksum. */
+/** Formats the line of the commit mark file: offset, epoch, number of voters, and a checksum of these three. */
 function lineOf({ offset, epoch, voters }: Committed): string {
   const numbers = `${offset} ${epoch} ${voters}`;
   return `${numbers} ${crc32c(encodeUtf8(numbers)) >>> 0}\n`;

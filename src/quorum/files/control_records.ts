@@ -17,7 +17,7 @@ import type { BatchView } from "../../records/batch.ts";
 import { controlKey, type ControlRecordType, readControlKey } from "../../records/control_record.ts";
 import { recordsOf } from "../../records/record.ts";
 
-/** A control record as a batch holds it. */
+/** The key and value bytes of a control record. */
 export interface EncodedControlRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -81,7 +81,7 @@ export function snapshotFooter(): EncodedControlRecord {
 export interface ControlSummary {
   readonly voterSets: VotersAt[];
   readonly kraftVersions: KRaftVersionAt[];
-  /** Whether the first record of a snapshot was among them. */
+  /** Whether a snapshot header record was found. */
   hasHeader: boolean;
   hasFooter: boolean;
 }
@@ -90,7 +90,10 @@ export function emptyControlSummary(): ControlSummary {
   return { voterSets: [], kraftVersions: [], hasHeader: false, hasFooter: false };
 }
 
-/** Adds the records of a control batch. Throws DecodeError when it is damaged; skips records of unknown type. */
+/**
+ * Adds the records of a control batch to `summary`, skipping unknown record types. Throws DecodeError if the batch is
+ * corrupt.
+ */
 export function summarizeControlBatch(batch: BatchView, summary: ControlSummary): void {
   for (const record of recordsOf(batch)) {
     const offset = record.offset as Offset;

@@ -14,22 +14,27 @@ import type { Random } from "../../platform/platform.ts";
 
 export const META_PROPERTIES = "meta.properties";
 
-/** The content of the file. */
+/** The content of `meta.properties`. */
 export interface MetaProperties {
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** The identity of the directory. A directory that was emptied gets another one (KIP-853). */
+  /** The unique id of the log directory. A directory that was emptied gets a new id (KIP-853). */
   readonly directoryId: Uuid;
 }
 
 /** The cluster and node that a directory must belong to. */
 export interface ExpectedMeta {
   readonly nodeId: NodeId;
-  /** If undefined, any cluster is accepted, and a new directory gets a new cluster id. */
+  /**
+   * The expected cluster id. If it is undefined, any cluster is accepted, and a new directory gets a new cluster id.
+   */
   readonly clusterId: string | undefined;
 }
 
-/** The content of a directory's file; null when there is none. Throws {@link UsageError} when it cannot be read. */
+/**
+ * Reads the `meta.properties` of a directory; returns null if it is missing. Throws {@link UsageError} if it is
+ * invalid.
+ */
 export function readMetaProperties(
   { disk, random }: { readonly disk: Disk; readonly random: Random },
   directory: string,
@@ -40,7 +45,10 @@ export function readMetaProperties(
     : null;
 }
 
-/** Reads a directory's file, writing it first when the directory is new. Throws {@link UsageError} on a mismatch. */
+/**
+ * Reads the `meta.properties` of a directory, or creates it if the directory is new. Throws {@link UsageError} if it
+ * belongs to another node or cluster.
+ */
 export async function openMetaProperties(
   machine: { readonly disk: Disk; readonly random: Random },
   directory: string,
@@ -78,7 +86,10 @@ function isWritten(disk: Disk, path: string): boolean {
   return disk.exists(path) && disk.fileSize(path) > 0;
 }
 
-/** Creates a directory that survives a crash, together with those above it. It may exist already. */
+/**
+ * Creates a directory and its missing parents, and syncs them so that they survive a crash. The directory may already
+ * exist.
+ */
 async function makeDurableDirectory(disk: Disk, directory: string): Promise<void> {
   const unsynced = [parentOf(directory)];
   while (!disk.exists(unsynced.at(-1)!)) unsynced.push(parentOf(unsynced.at(-1)!));
@@ -102,7 +113,7 @@ function checkMeta(path: string, found: MetaProperties, expected: ExpectedMeta):
   }
 }
 
-/** The content of the file. */
+/** Encodes `meta` as the content of `meta.properties`. */
 export function encodeMetaProperties(meta: MetaProperties): Uint8Array<ArrayBuffer> {
   return encodeUtf8(
     `#\nnode.id=${meta.nodeId}\ndirectory.id=${meta.directoryId}\nversion=1\ncluster.id=${meta.clusterId}\n`,

@@ -1,6 +1,6 @@
 /**
- * The partition `__cluster_metadata-0` on this node's disk: a log of the log layer and the snapshots beside it, as the
- * raft core's driver needs them.
+ * The topic of the metadata log. This file wraps the local partition `__cluster_metadata-0` and its snapshots for the
+ * raft driver.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -27,7 +27,7 @@ import {
 } from "../snapshots/snapshot_files.ts";
 
 export const METADATA_TOPIC = "__cluster_metadata";
-/** The directory of the metadata log, in a log directory. */
+/** The name of the metadata log's directory inside a log directory. */
 export const METADATA_LOG = `${METADATA_TOPIC}-0`;
 const READ_BYTES = 1024 * 1024;
 const TAIL_BYTES = 4 * 1024 * 1024;
@@ -46,7 +46,7 @@ export class MetadataLog {
   readonly #log: PartitionLog;
   /** Complete snapshots, oldest first. */
   readonly snapshots: OffsetAndEpoch[];
-  /** Whether its directory was missing. */
+  /** Whether the metadata log's directory did not exist before the log was opened. */
   readonly isNew: boolean;
 
   private constructor(log: PartitionLog, snapshots: OffsetAndEpoch[], isNew: boolean) {
@@ -56,7 +56,7 @@ export class MetadataLog {
     this.snapshots = snapshots;
   }
 
-  /** Opens the log below `dataDirectory`, creating it first. Afterwards its content is durable. */
+  /** Opens the metadata log in `dataDirectory`, creating it if needed, and syncs its content to disk. */
   static async open(
     machine: Pick<Platform, "disk" | "clock" | "timers" | "random">,
     options: { readonly dataDirectory: string; readonly config: BrokerConfig; readonly logger: Logger },
@@ -92,7 +92,8 @@ export class MetadataLog {
     if (log.topicId === null) await log.saveTopicId(METADATA_TOPIC_ID);
     const opened = new MetadataLog(log, snapshots, isNew);
     if (newest !== undefined && !await opened.#leadsTo(newest)) await opened.restartAt(newest);
-    // A crashed process may have left bytes that are only in the operating system's cache.
+    // Syncs all segments, because a crashed process may have left data that is only in the operating system's page
+    // cache.
     for (const segment of log.segments.list) await segment.withFile((file) => file.sync());
     return opened;
   }
@@ -151,12 +152,15 @@ export class MetadataLog {
     };
   }
 
-  /** Appends one batch as the leader of `epoch`; false when the write failed and left nothing in the log. */
+  /** Appends one batch as the leader of `epoch`. Returns false if the write failed; the log is then unchanged. */
   append(batch: Uint8Array, epoch: LeaderEpoch): boolean {
     return this.#log.append(batch, { leaderEpoch: epoch, origin: "raft" }).error === null;
   }
 
-  /** Appends batches of a leader as they are; false when the write failed and left nothing in the log. */
+  /**
+   * Appends batches fetched from the leader, without modifying them. Returns false if the write failed; the log is then
+   * unchanged.
+   */
   appendFetched(bytes: Uint8Array): boolean {
     return this.#log.appendAsFollower(bytes).error === null;
   }
@@ -193,7 +197,7 @@ export class MetadataLog {
     return bytes;
   }
 
-  /** Adds a snapshot that is in the directory now. */
+  /** Adds a snapshot to `snapshots` after its file has been written. */
   addSnapshot(id: OffsetAndEpoch): void {
     this.snapshots.push(id);
   }
@@ -214,7 +218,7 @@ export class MetadataLog {
     }
   }
 
-  /** The newest snapshot; null when there is none. Throws `DecodeError` when it is damaged. */
+  /** Reads the newest snapshot; returns null if there is none. Throws `DecodeError` if it is corrupt. */
   loadNewestSnapshot(): SnapshotContent | null {
     const id = this.newestSnapshot;
     if (id === null) return null;
@@ -245,7 +249,7 @@ export class MetadataLog {
     await this.#log.close();
   }
 
-  /** Closes the files as a crash would leave them. */
+  /** Closes the log's files without a clean shutdown, as if the process had crashed. */
   abandon(): void {
     this.#log.abandon();
   }
@@ -283,7 +287,10 @@ function noteEpoch(epochStarts: EpochStart[], batch: BatchView): void {
   }
 }
 
-/** Snapshots decide what is removed, so the log layer must remove nothing itself. */
+/**
+ * Returns the config of the metadata log. Retention by time and size is disabled, because records may be deleted only
+ * after a snapshot covers them.
+ */
 export function metadataLogConfig(config: BrokerConfig): LogConfig {
   return {
     ...defaultLogConfig,

@@ -19,21 +19,21 @@ export class QuorumStateFile {
   }
 
   /**
-   * The last state that was written. Throws {@link DecodeError} when the file is damaged: the node must not vote
-   * then.
+   * Reads the saved quorum state. Throws {@link DecodeError} if the file is corrupt, because the node must not vote
+   * without knowing its earlier vote.
    */
   read(): QuorumState {
     if (!this.#disk.exists(this.#path)) return INITIAL_QUORUM_STATE;
     return decodeQuorumState(this.#path, new TextDecoder().decode(this.#disk.readFile(this.#path)));
   }
 
-  /** Resolves when `state` survives a crash. */
+  /** Writes `state` to the file, and resolves when it is durable. */
   write(state: QuorumState): Promise<void> {
     return this.#disk.writeFileAtomic(this.#path, encodeQuorumState(state));
   }
 }
 
-/** The content of the file, as Kafka writes version 1. */
+/** Encodes `state` in Kafka's `quorum-state` format, version 1. */
 export function encodeQuorumState(state: QuorumState): Uint8Array<ArrayBuffer> {
   return encodeUtf8(JSON.stringify({
     leaderId: state.leaderId,

@@ -11,8 +11,8 @@ import { bootstrapEndpoint, controllerListener, quorumVoters } from "../raft_con
 import { askPeer, type PeerResponse } from "./wire.ts";
 
 /**
- * Controllers that are discovered at run time get ids from this value downwards; configured controllers have higher
- * ids.
+ * The first id for controllers that are discovered at run time. Further ids count down from here, so that they do not
+ * collide with configured ids.
  */
 const FIRST_FOUND_ID = -1_000_000;
 
@@ -25,7 +25,7 @@ export class PeerRequests {
    * instead.
    */
   readonly #moved = new Set<NodeId>();
-  /** Controllers that do not come from the configs. */
+  /** The endpoints of the controllers that were discovered at run time, by their temporary ids. */
   readonly #found = new Map<NodeId, Endpoint>();
 
   constructor(options: QuorumOptions) {
@@ -33,7 +33,10 @@ export class PeerRequests {
     this.#listed = new Map(quorumVoters(options.config).map(({ id, endpoints }) => [id, endpoints]));
   }
 
-  /** Adds controllers that were found while this node ran; returns the ids for requests to them. */
+  /**
+   * Replaces the list of controllers that were discovered at run time. Returns the temporary ids by which raft
+   * addresses them.
+   */
   take(controllers: readonly Address[]): readonly NodeId[] {
     const name = controllerListener(this.#options.config);
     this.#found.clear();
@@ -43,7 +46,10 @@ export class PeerRequests {
     return [...this.#found.keys()];
   }
 
-  /** Resolves with the response, or null when it is invalid. Rejects with `NetworkError`. */
+  /**
+   * Sends a raft request to a peer. Resolves with the response, or with null if the response is invalid. Rejects with
+   * `NetworkError`.
+   */
   async ask({ to, endpoints, request }: EffectOf<"send">): Promise<PeerResponse | null> {
     const { config, meta, transport, gossipKeys } = this.#options;
     const targets = this.#targets(to, endpoints);
@@ -67,8 +73,9 @@ export class PeerRequests {
   }
 
   /**
-   * Prefers the configured addresses to those in the log. The log has the addresses that controllers had when they last
-   * voted. If all controllers have moved since then, no leader can be elected to write the new addresses.
+   * Returns the endpoints of a peer, preferring the configured addresses to those in the metadata log. The log may have
+   * outdated addresses. If all controllers have moved, the old addresses would prevent the election of a leader that
+   * could update them.
    */
   #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
     const bootstrap = this.#found.get(to) ??
@@ -86,7 +93,7 @@ export class PeerRequests {
 /** The errors that a node returns for a request meant for another node. */
 const WRONG_NODE_ERRORS: readonly number[] = [ErrorCode.INVALID_VOTER_KEY, ErrorCode.INCONSISTENT_CLUSTER_ID];
 
-/** The sizes of fetches from the metadata log and from snapshots. */
+/** Returns the maximum response sizes, in bytes, for fetches of the metadata log and of snapshots. */
 export function fetchSizes(config: BrokerConfig) {
   return {
     fetchMaxBytes: config.get("controller.quorum.fetch.max.bytes"),

@@ -17,10 +17,12 @@ import type { LeaderInfo, RaftRequest, RaftResponse } from "../../raft/messages.
 import type { Endpoint, OffsetAndEpoch } from "../../raft/types.ts";
 import { METADATA_TOPIC } from "../files/metadata_log.ts";
 
-/** The fields of requests that raft does not know. */
+/** The values that Kafka's messages need but raft's own requests do not contain. */
 export interface WireContext {
   readonly clusterId: string;
-  /** The name of the controller listener, which the nodes in responses do not have. */
+  /**
+   * The name of the controller listener. It completes the node endpoints in responses, which carry no listener name.
+   */
   readonly listenerName: string;
   readonly fetchMaxBytes: number;
   readonly snapshotMaxBytes: number;
@@ -33,7 +35,7 @@ export interface PeerResponse {
   readonly bytes: Uint8Array | null;
 }
 
-/** Sends a request with an API; rejects when there is no response. */
+/** Sends a request of the given API to a peer. Rejects if no response arrives. */
 export type Send = <A extends Api>(
   api: A,
   request: Encodable<A["request"]>,
@@ -59,7 +61,7 @@ function leaderInfo(
 
 const NO_LEADER = { leaderId: -1, leaderEpoch: -1 };
 
-/** The leader in a response; null when the response is not about the metadata partition. */
+/** Extracts the leader from a response. Returns null if the response has no entry for the metadata partition. */
 function leaderIn(
   answer: { readonly errorCode: number; readonly nodeEndpoints: Nodes },
   partition: Parameters<typeof leaderInfo>[0] | undefined,
@@ -203,7 +205,10 @@ async function askFetch(
   };
 }
 
-/** An end offset and epoch; null for the default of -1. */
+/**
+ * Converts an end offset and epoch from a response to raft's type. Returns null if they are absent or have the default
+ * of -1.
+ */
 function idOrNull(
   id: { readonly endOffset: number; readonly epoch: number } | undefined,
 ): OffsetAndEpoch | null {

@@ -1,4 +1,7 @@
-/** A snapshot that is being fetched from the leader in parts, into a file that is valid only when complete. */
+/**
+ * The suffix of the temporary file into which a snapshot is downloaded from the leader. The file is renamed when it is
+ * complete.
+ */
 
 import { assert } from "../../core/assert.ts";
 import { DecodeError } from "../../core/errors.ts";
@@ -19,14 +22,14 @@ export class SnapshotDownload {
     this.#directory = directory;
   }
 
-  /** Removes the files of an earlier process. */
+  /** Removes incomplete downloads that an earlier process left behind. */
   removeLeftovers(): void {
     for (const { name } of this.#disk.list(this.#directory)) {
       if (name.endsWith(PART_SUFFIX)) this.#disk.remove(`${this.#directory}/${name}`);
     }
   }
 
-  /** Writes a part at its position. The first part of a different snapshot starts a new file. */
+  /** Writes a chunk of the snapshot `id` at `position`. Position 0 or a different snapshot id starts a new file. */
   put(id: OffsetAndEpoch, position: number, bytes: Uint8Array): void {
     const name = snapshotName(id);
     if (position === 0 || name !== this.#name) {
@@ -36,7 +39,7 @@ export class SnapshotDownload {
       this.#file.truncate(0);
     }
     assert(this.#file !== null, "a download has begun");
-    // Ignores a part that does not continue the file, as raft does.
+    // Ignores a chunk that does not start at the end of the file. Raft ignores such a chunk too.
     if (position === this.#file.size) this.#file.write(bytes, position);
   }
 

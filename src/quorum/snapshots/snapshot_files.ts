@@ -13,11 +13,11 @@ import { recordsOf } from "../../records/record.ts";
 import { type ControlSummary, emptyControlSummary, summarizeControlBatch } from "../files/control_records.ts";
 
 export interface SnapshotContent {
-  /** The values of its metadata records, in order: views of the file's bytes. */
+  /** The values of the snapshot's metadata records, in order. They are views of the file's bytes. */
   readonly values: readonly Uint8Array[];
   /** At most one voter set and one kraft.version. Their offset is -1, because they have no position in the log. */
   readonly control: ControlSummary;
-  /** When its last batch was written, in Unix milliseconds. */
+  /** The timestamp of the snapshot's last batch, in Unix milliseconds. */
   readonly timestampMs: number;
 }
 
@@ -25,7 +25,7 @@ export function snapshotName(id: OffsetAndEpoch): string {
   return `${String(id.offset).padStart(20, "0")}-${String(id.epoch).padStart(10, "0")}.checkpoint`;
 }
 
-/** The id in a file's name; null when it is not a snapshot. */
+/** Parses the snapshot id from a file name. Returns null if it is not the name of a snapshot. */
 function parseSnapshotName(name: string): OffsetAndEpoch | null {
   const match = /^(\d{20})-(\d{10})\.checkpoint$/.exec(name);
   if (match === null) return null;

@@ -1,4 +1,4 @@
-/** From an image to a snapshot, and back. */
+/** Converts a metadata image to a snapshot, and a snapshot to an image. */
 
 import { concatenate } from "../../core/bytes/bytes.ts";
 import type { Offset } from "../../core/ids.ts";
@@ -23,11 +23,11 @@ const BATCH_BYTES = 1024 * 1024;
 
 interface SnapshotParts {
   readonly records: Iterable<MetadataRecordDraft>;
-  /** The voters and kraft.version. */
+  /** The control records that hold the voter set and kraft.version. */
   readonly control: readonly EncodedControlRecord[];
 }
 
-/** Encodes a snapshot of `image` that contains the given records of the image. */
+/** Encodes a snapshot of `image` from the metadata records and control records in `parts`. */
 export async function encodeSnapshot(
   image: MetadataImage,
   loop: Pick<Platform, "clock" | "timers">,
@@ -68,7 +68,7 @@ function* encode(
   return concatenate(batches);
 }
 
-/** Throws `DecodeError` when a record of the snapshot cannot be read. */
+/** Builds the metadata image from a snapshot. Throws `DecodeError` if a record is invalid. */
 export function imageOfSnapshot(
   clusterId: string,
   id: OffsetAndEpoch,

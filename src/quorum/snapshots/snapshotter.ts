@@ -29,7 +29,7 @@ export class Snapshotter {
   #bytesSince = 0;
   #lastMs: number;
   #isWriting = false;
-  /** The committed voter set and kraft.version: they belong into every snapshot. */
+  /** The committed voter set. It is written into snapshots, together with kraft.version. */
   #voters: readonly Voter[] | null = null;
   #kraftVersion: number | null = null;
 
@@ -38,7 +38,10 @@ export class Snapshotter {
     this.#lastMs = options.platform.clock.monotonicMs();
   }
 
-  /** Counts a committed batch, or the content of a snapshot. */
+  /**
+   * Counts the bytes of a committed batch toward the next snapshot, and remembers the voter set and kraft.version in
+   * `control`. Also called for a loaded snapshot.
+   */
   onCommitted(sizeBytes: number, control: ControlSummary | null): void {
     this.#bytesSince += sizeBytes;
     this.#voters = control?.voterSets.at(-1)?.voters ?? this.#voters;
@@ -62,7 +65,7 @@ export class Snapshotter {
     this.#bytesSince = 0;
     this.#lastMs = this.#options.platform.clock.monotonicMs();
     this.#write(image).then((id) => created(id, this.#removeOld())).catch((error) => {
-      // Nothing is lost: the log has everything, and the next snapshot is written when it is due.
+      // A failed snapshot only needs a warning: the log still has all records, and a later snapshot will cover them.
       this.#options.logger.warn("could not write a metadata snapshot", { reason: messageOf(error) });
     }).finally(() => this.#isWriting = false);
   }
@@ -83,9 +86,9 @@ export class Snapshotter {
     const id: OffsetAndEpoch = { offset: (image.offset + 1) as Offset, epoch: image.epoch };
     const content = { records: snapshotRecords(image), control: this.#controlRecords() };
     const bytes = await encodeSnapshot(image, platform, content);
-    // Flushes the log up to the snapshot first, because the next start does not recover the log below a snapshot. If
-    // that part were lost, later records would follow a gap and be lost too. Being committed is not enough: a majority
-    // may have committed the part before it is durable on this node.
+    // Flushes the log up to the snapshot's offset first, because recovery at startup skips the log below a snapshot. If
+    // a crash lost that part, the gap would make later records unusable too. A commit does not imply a local flush: the
+    // other voters can form the majority.
     if (!await log.flushedTo(id.offset)) throw new Error(`the log is not durable up to ${id.offset}`);
     await platform.disk.writeFileAtomic(`${log.directory}/${snapshotName(id)}`, bytes);
     log.addSnapshot(id);

@@ -14,9 +14,12 @@ import { becomeCandidate, becomeFollower, becomeLeader, becomeProspective } from
 import { becomeUnattached, becomeVoted } from "./transitions.ts";
 import { keyOf, sameReplica } from "../state/voters.ts";
 
-/** How long a replica lets another candidate go first, in milliseconds. */
+/** How long a replica delays its own election so that another candidate can go first, in milliseconds. */
 const YIELD_TO_CANDIDATE_MS = 80;
-/** How many elections in a row skip the election timeout when the replica knows that there is no leader. */
+/**
+ * The maximum number of consecutive election retries that use a short back-off instead of the election timeout. It
+ * applies when the leader is known to have resigned.
+ */
 const MAX_QUICK_ELECTIONS = 8;
 
 export function handleVoteRequest(replica: Replica, token: number, request: VoteRequest): void {
@@ -26,8 +29,8 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
     return answer(INVALID_REQUEST, false);
   }
-  // KIP-853: the request is addressed to this node's former disk. That disk may have voted already, and its state is
-  // lost.
+  // Rejects a request that is addressed to another replica, such as this node's former disk (KIP-853). That replica may
+  // already have voted, and its vote is unknown here.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
     return answer(INVALID_VOTER_KEY, false);
   }
@@ -46,8 +49,8 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
 }
 
 /**
- * If two replicas request pre-votes at the same time, both would get them, become candidates, vote for themselves and
- * time out. So the replica with the higher id lets the other go first.
+ * Delays this replica's election if a replica with a lower id also requests pre-votes. Otherwise both would win the
+ * pre-vote, vote for themselves, and time out.
  */
 function giveWay(replica: Replica, other: ReplicaKey): void {
   const { state, nowMs } = replica;
@@ -57,8 +60,9 @@ function giveWay(replica: Replica, other: ReplicaKey): void {
 }
 
 /**
- * A pre-vote is not binding, so every replica without a live leader grants it (KIP-996). A replica that has fetched
- * from the leader in this epoch considers the leader alive until the fetch timeout.
+ * Whether this replica's role allows it to grant a pre-vote (KIP-996). A pre-vote is not binding, so it is granted
+ * unless the leader is alive. A follower that has fetched in this epoch considers the leader alive until the fetch
+ * timeout.
  */
 function grantsPreVote(replica: Replica): boolean {
   const state = replica.state;
@@ -86,7 +90,7 @@ export function handleVoteResponse(replica: Replica, sent: Outstanding, response
   state.tally.record(sent.to, response.voteGranted);
 }
 
-/** Starts, wins or ends an election as timers and votes demand; true when the role has changed. */
+/** Starts or ends an election, depending on the timers and the votes received. Returns true if the role has changed. */
 export function pollElection(replica: Replica): boolean {
   const state = replica.state;
   if (state.role === "unattached") return pollUnattached(replica, state.electionDeadlineMs);
@@ -113,8 +117,7 @@ function pollProspective(replica: Replica, state: ProspectiveState): boolean {
     return true;
   }
   if (state.tally.isLost || replica.nowMs >= state.electionDeadlineMs) {
-    // A majority rejected the request or is unreachable. This replica follows the known leader again, or waits if there
-    // is none.
+    // The pre-vote was lost or has timed out. This replica follows the known leader again, or waits if there is none.
     if (replica.leaderId !== NO_NODE) {
       becomeFollower(replica, replica.epoch, { id: replica.leaderId, endpoints: replica.leaderEndpoints });
     } else {
@@ -178,7 +181,7 @@ function requestVotes(replica: Replica, state: ProspectiveState | CandidateState
   }
 }
 
-/** When {@link pollElection} must run next. */
+/** Returns the time at which {@link pollElection} must run next. */
 export function electionDeadlineMs(replica: Replica): number {
   const state = replica.state;
   if (state.role === "unattached") return replica.canStand ? state.electionDeadlineMs : Infinity;

@@ -1,6 +1,6 @@
 /**
- * The follower: finds the leader, fetches from it, truncates diverging records, and loads a snapshot when the leader's
- * log no longer reaches back far enough (KIP-595, KIP-630). Voters and observers behave alike here.
+ * The rules for a follower: it finds the leader, fetches from it, and truncates diverging records. It loads a snapshot
+ * if the leader has deleted the records that it needs (KIP-595, KIP-630). Voters and observers follow the same rules.
  */
 
 import { NO_NODE, type NodeId, type Offset, offset } from "../../core/ids.ts";
@@ -39,7 +39,7 @@ export function observeLeader(replica: Replica, info: Omit<LeaderInfo, "errorCod
   return false;
 }
 
-/** A new leader announces itself (KIP-595). */
+/** Handles BeginQuorumEpoch, with which a new leader announces itself (KIP-595). */
 export function handleBeginQuorumEpoch(
   replica: Replica,
   token: number,
@@ -89,7 +89,8 @@ function successionDelayMs(replica: Replica, request: EndQuorumEpochRequest): nu
 export function handleFetchResponse(replica: Replica, sent: Outstanding, response: FetchResponse): void {
   const state = replica.state;
   if (state.role !== "follower") {
-    // The peer does not know the leader either.
+    // This fetch was a search for the leader, and the peer did not name a usable one. Backs off before querying the
+    // peer again.
     return replica.peers.backOff(sent.to, replica.nowMs);
   }
   if (response.errorCode !== NONE) return handleFetchError(replica, sent, response);
@@ -119,7 +120,10 @@ export function handleFetchResponse(replica: Replica, sent: Outstanding, respons
   });
 }
 
-/** Whether the records continue this log, in epochs that the leader can have. */
+/**
+ * Whether fetched records start at the log end offset and have valid epochs: never decreasing, and not above the
+ * current epoch.
+ */
 function continues(replica: Replica, records: FetchedRecords): boolean {
   if (records.baseOffset !== replica.log.logEndOffset || records.endOffset < records.baseOffset) return false;
   let epoch = replica.log.lastEpoch;
@@ -183,7 +187,8 @@ export function handleFetchSnapshotResponse(
   const state = replica.state;
   if (state.role !== "follower" || state.download === null) return;
   if (response.errorCode !== NONE) {
-    // The leader has deleted the snapshot or no longer leads: start over with a fetch.
+    // The leader has deleted the snapshot or no longer leads. Cancels the download, so that the follower starts again
+    // with a Fetch.
     state.download = null;
     return handleFetchError(replica, sent, response);
   }
@@ -209,30 +214,30 @@ function heardFromLeader(replica: Replica, state: FollowerState): void {
   state.fetchDeadlineMs = replica.fetchDeadlineMs();
 }
 
-/** Moves the high watermark to the leader's, as far as this log reaches. */
+/** Advances the high watermark to the leader's high watermark, but not beyond the local log end offset. */
 export function followHighWatermark(replica: Replica, leaderHighWatermark: Offset): void {
   replica.advanceHighWatermark(offset(Math.min(leaderHighWatermark, replica.log.logEndOffset)));
 }
 
-/**
- * If other nodes cannot reach the leader either, the leader counts as lost after a silence of this factor times the
- * maximum fetch wait.
- */
+/** The shortened timeout for a leader that most nodes cannot reach, as a multiple of the maximum fetch wait. */
 const SILENCE_FACTOR = 1.5;
-/** The delay between a failed pre-vote against such an unreachable leader and the next pre-vote, in milliseconds. */
+/**
+ * The minimum interval between pre-votes while the leader is silent and unreachable for most nodes, in milliseconds.
+ */
 const PREVOTE_RETRY_MS = 100;
 
 /**
- * The longest time that a healthy leader or follower goes without a message. Short pauses of its process are not
- * included.
+ * Returns the longest expected gap between two messages of a healthy leader or follower. It does not allow for short
+ * pauses of the process.
  */
 export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
   return fetchMaxWaitMs * SILENCE_FACTOR;
 }
 
 /**
- * The time at which the leader counts as lost, if most other nodes cannot reach it. The leader must also be silent on
- * its connection to this replica. Otherwise a firewall that blocks only gossip would remove a leader.
+ * Returns the time at which a leader that most nodes cannot reach counts as lost; Infinity if the leader is reachable.
+ * The time counts from the leader's last response to this replica. Otherwise a firewall that blocks only gossip would
+ * remove a healthy leader.
  */
 function silentLeaderMs(replica: Replica): number {
   if (!replica.unreachable.has(replica.leaderId)) return Infinity;
@@ -301,16 +306,16 @@ function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
 }
 
-/** The nodes to query for the leader next. Empty while a node may still respond or is in back-off. */
+/** Returns the nodes that can be queried to find the leader: other voters and the bootstrap servers. */
 function searchTargets(
   replica: Replica,
 ): readonly { readonly id: NodeId; readonly endpoints: readonly Endpoint[] }[] {
   const { canStand, nowMs, peers, unreachable } = replica;
   const others = otherVoters(replica);
-  // A request to an unreachable voter would hold up the search until it times out.
+  // Prefers reachable voters, because a request to an unreachable voter would delay the search until it times out.
   const reachable = others.filter(({ id }) => !unreachable.has(id));
-  // If no other node is left, an observer also queries unreachable nodes, because they may be back without its
-  // knowledge.
+  // If all reachable voters have failed, an observer also queries the unreachable ones. They may have recovered without
+  // the observer knowing.
   const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
   return [
     ...(isHopeful ? reachable : others),
@@ -335,7 +340,7 @@ function sendFetch(replica: Replica, to: NodeId, endpoints: readonly Endpoint[],
   });
 }
 
-/** When {@link pollFollower} or {@link pollLeaderSearch} must run next. */
+/** Returns the time at which {@link pollFollower} or {@link pollLeaderSearch} must run next. */
 export function followerDeadlineMs(replica: Replica): number {
   const state = replica.state;
   if (state.role === "follower") {
@@ -344,7 +349,7 @@ export function followerDeadlineMs(replica: Replica): number {
   }
   if (state.role !== "unattached" || !isFlushed(replica)) return Infinity;
   const { peers, searchAtMs, serverIds } = replica;
-  // If the nodes that are being queried do not respond, an observer tries all other nodes.
+  // Considers all other nodes for the deadline, because an observer tries them if its preferred nodes do not respond.
   const ids = [...otherVoters(replica).map(({ id }) => id), ...serverIds];
   const firstReadyMs = Math.min(...ids.map((id) => peers.readyAtMs(id)));
   return Math.max(

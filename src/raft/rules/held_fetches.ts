@@ -1,7 +1,7 @@
 /**
- * Fetches that wait at the leader for records, a truncation, a snapshot, a newer high watermark (KIP-1166) or their
- * timeout. A hundred brokers may wait here most of the time. So the leader checks all held fetches only after a change
- * that affects all of them.
+ * A fetch that waits at the leader until its timeout, or until there is something to report: records, a truncation, a
+ * snapshot or a newer high watermark (KIP-1166). A hundred brokers may be waiting. So the leader checks all waiting
+ * fetches only after a change that affects all of them.
  */
 
 import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
@@ -16,16 +16,16 @@ interface HeldFetch {
 }
 
 export class HeldFetches {
-  /** By replica, one fetch each. */
+  /** The waiting fetches by replica key, at most one for each replica. */
   readonly #held = new Map<string, HeldFetch>();
-  /** Fetches that came since the last check. */
+  /** The replica keys of the fetches that arrived since the last check. */
   #fresh: string[] = [];
   #earliestMs = Infinity;
   #logEnd = -1;
   #logStart = -1;
   #highWatermark = -1;
 
-  /** When to check again if nothing happens before; perhaps a little early. */
+  /** The earliest timeout of the waiting fetches. It may be slightly too early, which causes only an extra check. */
   get deadlineMs(): number {
     return this.#earliestMs;
   }
@@ -66,7 +66,7 @@ export class HeldFetches {
     this.#fresh = [];
   }
 
-  /** Answers all fetches with the error that this replica does not lead. */
+  /** Responds to all waiting fetches with NOT_LEADER_OR_FOLLOWER. */
   dismiss(replica: Replica): void {
     const reply = fetchReply(replica, { errorCode: NOT_LEADER_OR_FOLLOWER });
     for (const { token } of this.#held.values()) replica.reply(token, reply);
@@ -86,7 +86,7 @@ export class HeldFetches {
   }
 }
 
-/** The response that the leader could give to a fetch now. */
+/** Builds the leader's reply to a fetch from the current state of the log. */
 export function answerFetch(replica: Replica, request: FetchRequest): FetchReply {
   const position = replica.log.positionOf(request.fetchOffset, request.lastFetchedEpoch);
   return fetchReply(replica, {

@@ -35,7 +35,10 @@ function leaderOnlyError(replica: Replica, epoch: LeaderEpoch): number {
   return replica.state.role === "leader" ? NONE : NOT_LEADER_OR_FOLLOWER;
 }
 
-/** Records the replica's position. The following poll either responds to the fetch or keeps it waiting. */
+/**
+ * Handles a Fetch: records the sender's position and adds the fetch to the waiting fetches. `pollLeader` then responds
+ * at once or keeps it waiting.
+ */
 export function handleFetchRequest(replica: Replica, token: number, request: FetchRequest): void {
   const leader = replica.state;
   const errorCode = leaderOnlyError(replica, request.currentLeaderEpoch);
@@ -49,8 +52,8 @@ export function handleFetchRequest(replica: Replica, token: number, request: Fet
 }
 
 /**
- * The fetch offset shows how much of the replica's log is durable and matches the leader's log. An invalid position is
- * ignored.
+ * Updates a replica's progress from its fetch. The fetch offset shows how much of its log is durable and matches the
+ * leader's log. An invalid offset is ignored.
  */
 function recordFetch(replica: Replica, leader: LeaderState, request: FetchRequest): void {
   const progress = progressOf(replica, leader, request.replicaKey);
@@ -73,7 +76,10 @@ function recordContact(replica: Replica, leader: LeaderState, progress: Progress
   leader.announceAtMs.set(progress.key.id, replica.nowMs + announceIntervalMs(replica));
 }
 
-/** A FetchSnapshot request also shows that the replica is alive, although it sends no Fetch requests meanwhile. */
+/**
+ * Handles FetchSnapshot. The request also counts as a sign of life, because a replica sends no Fetch while it downloads
+ * a snapshot.
+ */
 export function handleFetchSnapshotRequest(
   replica: Replica,
   token: number,
@@ -98,7 +104,8 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
   pollEntries(replica, leader);
   if (pollVoterChange(replica, leader)) return true;
   if (replica.nowMs >= quorumDeadlineMs(replica, leader)) {
-    // Check quorum (Raft thesis section 6.2): a majority may follow another leader by now.
+    // Resigns because a majority has been silent for too long and may follow another leader by now ("check quorum",
+    // Raft thesis section 6.2).
     becomeResigned(replica);
     return true;
   }
@@ -109,9 +116,9 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
 }
 
 /**
- * Commits an offset once it is durable on a majority of the voters and belongs to this epoch. Earlier epochs cannot be
- * committed by counting replicas (Raft section 5.4.2, figure 8). The leader counts with its flushed offset, or not at
- * all if it is not a voter (KIP-853).
+ * Advances the high watermark to the offset that is durable on a majority of the voters. That offset must belong to
+ * this epoch: records of earlier epochs cannot be committed by counting replicas (Raft section 5.4.2, figure 8). The
+ * leader counts its own flushed offset only if it is a voter (KIP-853).
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
   const { others, isVoting } = voterProgress(replica, leader);
@@ -132,8 +139,8 @@ function advanceCommit(replica: Replica, leader: LeaderState): void {
 }
 
 /**
- * The last time by which a majority of the voters, including this leader, had contacted it. Infinity if the leader
- * alone is a majority.
+ * Returns the latest time since which a majority of the voters has contacted this leader. The leader counts itself if
+ * it is a voter. Returns Infinity if the leader alone is a majority.
  */
 export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
   const { others, isVoting } = voterProgress(replica, leader);
@@ -144,7 +151,7 @@ export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
   return heard[needed - 1]!;
 }
 
-/** When a majority of the voters has been silent for too long. */
+/** Returns the time at which the leader must resign unless a majority of the voters contacts it. */
 function quorumDeadlineMs(replica: Replica, leader: LeaderState): number {
   return majorityHeardMs(replica, leader) + replica.config.fetchTimeoutMs * 1.5;
 }
@@ -178,7 +185,7 @@ function forgetObservers(replica: Replica, leader: LeaderState): void {
   }
 }
 
-/** When {@link pollLeader} must run next. */
+/** Returns the time at which {@link pollLeader} must run next. */
 export function leaderDeadlineMs(replica: Replica, leader: LeaderState): number {
   let deadlineMs = Math.min(
     quorumDeadlineMs(replica, leader),
@@ -199,7 +206,8 @@ export function leaderDeadlineMs(replica: Replica, leader: LeaderState): number 
 export function pollResigned(replica: Replica, state: ResignedState): boolean {
   const isOver = state.unacknowledged.size === 0 && replica.shutdownDeadlineMs !== null;
   if (isOver || replica.nowMs >= state.deadlineMs) {
-    // It voted for itself in this epoch, so it can neither lead the epoch again nor vote for another candidate.
+    // The former leader keeps its vote for itself, so it can neither lead this epoch again nor vote for another
+    // candidate in it.
     becomeUnattached(replica, replica.epoch);
     return true;
   }
@@ -216,7 +224,7 @@ export function pollResigned(replica: Replica, state: ResignedState): boolean {
   return false;
 }
 
-/** When {@link pollResigned} must run next. */
+/** Returns the time at which {@link pollResigned} must run next. */
 export function resignedDeadlineMs(replica: Replica, state: ResignedState): number {
   let deadlineMs = state.deadlineMs;
   for (const id of state.unacknowledged.keys()) {

@@ -35,7 +35,7 @@ import { keyText, sameReplica } from "../state/voters.ts";
 type ChangeRequest = AddVoterRequest | RemoveVoterRequest | UpdateVoterRequest | UpgradeKRaftVersionRequest;
 type Refusal = readonly [errorCode: number, message: string];
 
-/** Starts the change, or refuses it with an error. */
+/** Starts a change of the voter set or of kraft.version, or responds with an error. */
 export function handleChangeVoter(replica: Replica, token: number, request: ChangeRequest): void {
   const leader = replica.state;
   const refuse = ([errorCode, errorMessage]: Refusal) =>
@@ -63,7 +63,8 @@ function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
   if (request.type === "addVoter") return request.voter;
   const key = request.type === "removeVoter" ? request.voterKey : request.voter;
   const entry = present(replica.voters.voter(key.id), "the voter to change");
-  // The voter sent this request while the set was static, and does not know that the set now has its directory id.
+  // An update keeps the directory id of the existing entry. The voter may have sent its request while the voter set was
+  // static and had no directory ids.
   return request.type === "removeVoter" ? entry : { ...request.voter, directoryId: entry.directoryId };
 }
 
@@ -98,8 +99,9 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
 }
 
 /**
- * A node that lost its disk requests the removal of its old entry (KIP-1186). The request is rejected if the old entry
- * still fetches. In that case two nodes have the same id, and they would keep removing each other.
+ * Returns the reason to reject a voter's removal, or null. A node that lost its disk requests the removal of its old
+ * entry (KIP-1186). That is rejected if the old replica still fetches: two live nodes then have the same id, and would
+ * keep removing each other.
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
@@ -116,7 +118,10 @@ function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): 
   return isAlive && hasRival ? [INVALID_REQUEST, `Two live nodes have the id ${key.id}.`] : null;
 }
 
-/** From version 1 on the set has directory ids, so every voter must have sent its directory id in a fetch. */
+/**
+ * Returns the reason to reject a kraft.version upgrade, or null. Version 1 stores directory ids in the voter set, so
+ * every voter must already have reported its id in a fetch.
+ */
 function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refusal | null {
   const from = replica.voters.kraftVersion.version;
   if (from !== 0 || to !== 1) {
@@ -152,13 +157,16 @@ export function pollNames(replica: Replica, leader: LeaderState): boolean {
   return false;
 }
 
-/** Begins kraft.version 1, in which the voter set is in the log with its directory ids. */
+/** Appends the control records that start kraft.version 1: the version, and the voter set with its directory ids. */
 function appendNames(replica: Replica, leader: LeaderState): void {
   const voters = votersWithDirectories(replica, leader);
   appendControl(replica, [{ type: "kraftVersion", kraftVersion: 1 }, { type: "voters", voters }]);
 }
 
-/** Updates an entry of the voter set: this leader's own, or that of a voter whose directory id has become known. */
+/**
+ * Starts an update of the voter set if the leader's own entry is outdated, or if a voter's directory id has become
+ * known.
+ */
 export function pollEntries(replica: Replica, leader: LeaderState): void {
   const { voters } = replica;
   if (leader.change !== null || !leader.isReady || voters.latest.offset >= replica.highWatermark) return;
@@ -198,11 +206,11 @@ function isUnchanged(replica: Replica, voter: Voter): boolean {
   return entry !== undefined && isSameEntry(entry, voter);
 }
 
-/** Continues the change; true when this leader had to resign. */
+/** Advances the voter change in progress. Returns true if this leader resigned because it is no longer a voter. */
 export function pollVoterChange(replica: Replica, leader: LeaderState): boolean {
   if (leader.change !== null) progressChange(replica, leader, leader.change);
   if (replica.isVoter || replica.highWatermark <= replica.voters.latest.offset) return false;
-  // KIP-853: a leader that is removed from the set leads until the change is committed.
+  // The leader's own removal from the voter set is now committed, so it resigns (KIP-853).
   becomeResigned(replica);
   return true;
 }
@@ -258,7 +266,7 @@ function answer(replica: Replica, change: VoterChange, [errorCode, message]: Ref
   change.token = null;
 }
 
-/** When {@link pollVoterChange} must run next. */
+/** Returns the time at which {@link pollVoterChange} must run next. */
 export function changeDeadlineMs(leader: LeaderState): number {
   const change = leader.change;
   if (change === null || (change.offset !== null && change.token === null)) return Infinity;

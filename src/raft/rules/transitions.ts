@@ -34,7 +34,7 @@ function dismiss(replica: Replica, leader: LeaderState): void {
   });
 }
 
-/** Moves to `epoch`, which begins without a vote and a leader. */
+/** Moves the replica to `epoch`. If the epoch is new, clears the vote and the leader. */
 function moveToEpoch(replica: Replica, epoch: LeaderEpoch): void {
   assert(epoch >= replica.epoch, `epochs never fall: ${epoch} after ${replica.epoch}`);
   if (epoch === replica.epoch) return;
@@ -44,7 +44,10 @@ function moveToEpoch(replica: Replica, epoch: LeaderEpoch): void {
   replica.leaderEndpoints = [];
 }
 
-/** Keeps the running election deadline, because a higher epoch alone must not reset the timer (Raft section 5.2). */
+/**
+ * Returns the running election deadline, or a new one if no timer runs. A higher epoch alone must not reset the timer
+ * (Raft section 5.2).
+ */
 function runningElectionDeadlineMs(replica: Replica): number {
   if (!replica.canStand) return Infinity;
   const state = replica.state;
@@ -53,7 +56,7 @@ function runningElectionDeadlineMs(replica: Replica): number {
   return replica.nowMs + replica.randomElectionTimeoutMs();
 }
 
-/** Knows of no leader in `epoch`. */
+/** Enters the unattached role, in which the replica knows no leader for `epoch`. */
 export function becomeUnattached(
   replica: Replica,
   epoch: LeaderEpoch,
@@ -65,7 +68,7 @@ export function becomeUnattached(
   enter(replica, { role: "unattached", electionDeadlineMs });
 }
 
-/** Gives this epoch's vote to `candidate` and waits for the outcome with a fresh timer. */
+/** Votes for `candidate` in this epoch, and restarts the election timer. */
 export function becomeVoted(replica: Replica, candidate: ReplicaKey): void {
   assert(replica.votedKey === null, `one vote an epoch: ${replica.votedKey?.id} has it`);
   replica.votedKey = keyOf(candidate);
@@ -79,7 +82,7 @@ export function becomeVoted(replica: Replica, candidate: ReplicaKey): void {
  */
 const MAX_LOST_LEADERS = 4;
 
-/** Follows `leaderId`, the leader of `epoch`. */
+/** Becomes a follower of `leader` in `epoch`. */
 export function becomeFollower(
   replica: Replica,
   epoch: LeaderEpoch,
@@ -123,7 +126,7 @@ export function becomeProspective(replica: Replica): void {
   enter(replica, { role: "prospective", tally, electionDeadlineMs, standsAtMs: replica.nowMs });
 }
 
-/** Stands for election in a new epoch with its own vote (Raft section 5.2). */
+/** Becomes a candidate: increments the epoch and votes for itself (Raft section 5.2). */
 export function becomeCandidate(replica: Replica): void {
   assert(replica.canStand, "only voters stand for election");
   moveToEpoch(replica, leaderEpoch(replica.epoch + 1));
@@ -155,7 +158,10 @@ export function becomeLeader(replica: Replica): void {
   appendEpochStart(replica, candidate.tally.granting);
 }
 
-/** The voter set and version from the format step are appended after the first LeaderChange. */
+/**
+ * Appends the LeaderChange record that starts an epoch. Also appends the initial voter set and kraft.version if they
+ * are not in the log yet.
+ */
 function appendEpochStart(replica: Replica, grantingVoters: readonly ReplicaKey[]): void {
   const voters = replica.voters.voters;
   const records: ControlRecord[] = [{
@@ -165,7 +171,8 @@ function appendEpochStart(replica: Replica, grantingVoters: readonly ReplicaKey[
     grantingVoters,
   }];
   const { version } = replica.voters.kraftVersion;
-  // A snapshot that ends at offset 0 does not count. Kafka's format step writes it, and followers never fetch it.
+  // Checks whether followers can already get the voter set from the log or a snapshot. A snapshot that ends at offset 0
+  // does not count: Kafka's format step writes it, and followers never fetch it.
   const isKnownToAll = replica.voters.latest.offset >= 0 || (replica.log.latestSnapshot?.offset ?? 0) > 0;
   if (version > 0 && !isKnownToAll) {
     records.push({ type: "kraftVersion", kraftVersion: version }, { type: "voters", voters });
@@ -173,7 +180,7 @@ function appendEpochStart(replica: Replica, grantingVoters: readonly ReplicaKey[
   appendControl(replica, records);
 }
 
-/** Asks the driver for a control batch at the end of the log. */
+/** Emits the effect that appends `records` to the log as one control batch. */
 export function appendControl(replica: Replica, records: readonly ControlRecord[]): void {
   assert(replica.pending === null, "one append at a time");
   const baseOffset = replica.log.logEndOffset;

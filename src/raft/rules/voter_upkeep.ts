@@ -25,21 +25,25 @@ export function isSameEntry(left: Voter, right: Voter): boolean {
 }
 
 /**
- * This voter's entry with its new endpoints or versions; undefined when nothing is new, or the replica is not a voter.
+ * Returns this replica's updated voter entry if its endpoints or versions have changed. Returns undefined if they have
+ * not, or if the replica is not a voter.
  */
 export function changedEntry(replica: Replica): Voter | undefined {
   const { config, localKey, voters } = replica;
   const entry = voters.voter(localKey.id);
   if (config.localEndpoints.length === 0 || entry === undefined || !sameReplica(entry, localKey)) return;
-  // A voter that an administrator removed does not join again by itself (KAFKA-19850).
+  // Remembers that this replica has been a voter, so that it does not rejoin automatically after an administrator
+  // removes it (KAFKA-19850).
   const isCommitted = voters.latest.offset < replica.highWatermark;
   if (isCommitted && isNamedBy(entry, localKey)) replica.hasJoined = true;
-  // The directory id of a static voter stays unknown.
+  // Keeps the entry's directory id, because an entry in a static voter set must remain without one.
   const changed = { ...localVoter(replica), directoryId: entry.directoryId };
   return isSameEntry(entry, changed) ? undefined : changed;
 }
 
-/** The request that a follower must send about its own entry; null: none. */
+/**
+ * Returns the request that a follower must send to add, update or remove its own voter entry; null if none is needed.
+ */
 function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | null {
   const { config, localKey } = replica;
   if (!config.canBeVoter || config.localEndpoints.length === 0) return null;
@@ -59,8 +63,9 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
 }
 
 /**
- * Sends the request a few times per fetch timeout, because the leader rejects it while another voter is joining. The
- * response is ignored: the voter set in the fetched records shows whether to retry.
+ * Sends the request that updates this replica's voter entry, if one is needed. It is repeated a few times per fetch
+ * timeout, because the leader rejects it while another voter is joining. The response is ignored: the fetched voter set
+ * shows whether to retry.
  */
 export function pollUpkeep(replica: Replica, state: FollowerState): void {
   if (!state.hasFetched || replica.nowMs < state.upkeepAtMs) return;

@@ -16,12 +16,12 @@ export type Position =
 export class LogState {
   logStartOffset: Offset;
   logEndOffset: Offset;
-  /** Everything below is durable. */
+  /** The offset below which all records are durable. */
   flushedOffset: Offset;
   latestSnapshot: OffsetAndEpoch | null;
   /** The epoch of the record before `logStartOffset`; 0 when there is none. */
   #startEpoch: LeaderEpoch;
-  /** Ascending in both. */
+  /** The start offset of each epoch in the log, in ascending order. */
   #epochStarts: EpochStart[];
   readonly #committed: OffsetAndEpoch | null;
 
@@ -53,7 +53,7 @@ export class LogState {
     return this.#epochStarts;
   }
 
-  /** Takes note of records at the end of the log. */
+  /** Updates the log end offset and the epoch start offsets after an append. */
   appended(epochStarts: readonly EpochStart[], endOffset: Offset): void {
     assert(
       endOffset >= this.logEndOffset,
@@ -70,7 +70,10 @@ export class LogState {
     this.logEndOffset = endOffset;
   }
 
-  /** A flush that covers the log up to `logEnd` is done. It does not count if the log was truncated meanwhile. */
+  /**
+   * Records that the log is flushed up to `logEnd`. Ignores the flush if a truncation has removed those records
+   * meanwhile.
+   */
   flushed(logEnd: OffsetAndEpoch): void {
     if (logEnd.offset <= this.flushedOffset || logEnd.offset > this.logEndOffset) return;
     if (this.epochAt(offset(logEnd.offset - 1)) === logEnd.epoch) this.flushedOffset = logEnd.offset;
@@ -86,7 +89,7 @@ export class LogState {
     while ((this.#epochStarts.at(-1)?.startOffset ?? -1) >= endOffset) this.#epochStarts.pop();
   }
 
-  /** The log is empty now and begins where the snapshot ends. */
+  /** Resets the state to an empty log that starts at the end of the snapshot. */
   installSnapshot(snapshotId: OffsetAndEpoch): void {
     this.logStartOffset = snapshotId.offset;
     this.logEndOffset = snapshotId.offset;
@@ -96,7 +99,7 @@ export class LogState {
     this.#epochStarts = [];
   }
 
-  /** Records below `logStartOffset` are gone. */
+  /** Advances the log start offset after older records were deleted. */
   advanceStart(logStartOffset: Offset): void {
     if (logStartOffset <= this.logStartOffset) return;
     assert(
@@ -110,7 +113,7 @@ export class LogState {
     if (starts.length === 1 && logStartOffset === this.logEndOffset) starts.shift();
   }
 
-  /** The epoch of the record at `at`, which must be in the log or be the last one before its start. */
+  /** Returns the epoch of the record at offset `at`. The offset must be in the log or directly before the log start. */
   epochAt(at: Offset): LeaderEpoch {
     const starts = this.#epochStarts;
     for (let index = starts.length - 1; index >= 0; index--) {
@@ -151,7 +154,10 @@ export class LogState {
     return { kind: "valid" };
   }
 
-  /** The offset at which this log must end so that it no longer diverges from the leader's (KIP-595). */
+  /**
+   * Returns the offset to which this log must be truncated so that it no longer diverges from the leader's log
+   * (KIP-595).
+   */
   truncationOffset(divergingEpoch: OffsetAndEpoch): Offset {
     const end = this.endOf(divergingEpoch.epoch);
     if (end.epoch !== divergingEpoch.epoch) return end.offset;
@@ -159,9 +165,9 @@ export class LogState {
   }
 
   /**
-   * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1). It is if its last epoch is
-   * later, or if the epochs are equal and it is not shorter. Committed records that this log has lost still count, so
-   * the candidate must have them.
+   * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1): it has a later last epoch, or
+   * the same epoch and at least the same length. If this log has lost committed records, the candidate must have those
+   * too.
    */
   isUpToDate(candidate: OffsetAndEpoch): boolean {
     const { epoch, offset } = this.lostEnd ?? this.end;

@@ -59,7 +59,7 @@ export class Peers {
     return this.#nextRequestId++;
   }
 
-  /** Numbers a request that is being sent. */
+  /** Registers an outgoing request and returns its request id. */
   sent(to: NodeId, request: RaftRequest, nowMs: number): number {
     const requestId = this.newRequestId();
     const deadlineMs = nowMs + this.#config.requestTimeoutMs;
@@ -67,7 +67,10 @@ export class Peers {
     return requestId;
   }
 
-  /** Removes and returns the request that got a response; null when it no longer matters. */
+  /**
+   * Removes and returns the request that got a response. Returns null if the request has expired or was dropped at a
+   * role change.
+   */
   answered(requestId: number): Outstanding | null {
     const peer = this.#holding(requestId);
     if (peer === null) return null;
@@ -88,7 +91,7 @@ export class Peers {
     return outstanding;
   }
 
-  /** Starts a back-off for `id` because its response did not help. */
+  /** Starts a back-off for the peer `id`, after an error response or a response that could not be used. */
   backOff(id: NodeId, nowMs: number): void {
     this.#backOff(this.#peer(id), nowMs);
   }
@@ -118,7 +121,10 @@ export class Peers {
     return null;
   }
 
-  /** The back-off doubles with each consecutive failure, up to a quarter of the fetch timeout, minus a random part. */
+  /**
+   * Starts a peer's back-off. It doubles with each consecutive failure, up to a quarter of the fetch timeout. Jitter
+   * shortens it by up to half.
+   */
   #backOff(peer: Peer, nowMs: number): void {
     const { retryBackoffMs, fetchTimeoutMs, random } = this.#config;
     const mostMs = Math.max(retryBackoffMs, fetchTimeoutMs / 4);

@@ -8,24 +8,27 @@ import { keyOf, keyText, sameReplica } from "./voters.ts";
 
 export interface Progress {
   /**
-   * For a voter, its key from the voter set. That may differ from the reported key, because a static voter set has no
-   * directory ids.
+   * The key under which the leader tracks the replica. For a voter, this is its key in the voter set. It may differ
+   * from `reportedKey`, because a static voter set has no directory ids.
    */
   key: ReplicaKey;
-  /** The replica's key as it sends it. */
+  /** The key that the replica reports in its own requests. */
   reportedKey: ReplicaKey;
-  /** -1 when unknown. */
+  /** The replica's log end offset; -1 if unknown. */
   logEndOffset: Offset;
   /** The replica's own high watermark at its last fetch (KIP-1166); -1 if the fetch did not report it. */
   highWatermark: Offset;
-  /** -1: has not fetched in this epoch. */
+  /** The time of the replica's last fetch; -1 if it has not fetched in this epoch. */
   lastFetchMs: number;
   lastCaughtUpMs: number;
   /** The leader's log end at the replica's last fetch. */
   logEndAtLastFetch: Offset;
 }
 
-/** The key of a replica in the map. A voter without a known directory id is identified by its node id alone. */
+/**
+ * Returns the key under which the leader tracks a replica. A voter without a known directory id is identified by its
+ * node id alone.
+ */
 function canonicalKey(replica: Replica, key: ReplicaKey): ReplicaKey {
   return keyOf(replica.voters.voters.find((voter) => sameReplica(voter, key)) ?? key);
 }
@@ -60,7 +63,9 @@ export interface VoterProgress {
   readonly isVoting: boolean;
 }
 
-/** Cached until the voter set changes, because every event needs it. */
+/**
+ * Returns the progress of the voters. The result is cached until the voter set changes, because every event needs it.
+ */
 export function voterProgress(replica: Replica, leader: LeaderState): VoterProgress {
   const set = replica.voters.latest;
   if (leader.voters?.set === set) return leader.voters;

@@ -27,7 +27,7 @@ export class Replica {
   state: RoleState = { role: "unattached", electionDeadlineMs: Infinity };
   highWatermark: Offset;
   pending: PendingWork | null = null;
-  /** When a running shutdown must be over; null: none is running. */
+  /** The deadline of the shutdown in progress; null if no shutdown has begun. */
   shutdownDeadlineMs: number | null = null;
   isClosed = false;
   /** Whether this replica has been a voter at any time since its start. */
@@ -48,12 +48,15 @@ export class Replica {
   serverIds: readonly NodeId[];
   /** Nodes that most of the others cannot reach. */
   unreachable: ReadonlySet<NodeId> = new Set();
-  /** When the leader of {@link heardEpoch} was last heard, or became known. */
+  /**
+   * The time of the last response from the leader of {@link heardEpoch}. Before the first response, the time when that
+   * leader became known.
+   */
   leaderHeardMs = 0;
   heardEpoch: LeaderEpoch = NO_EPOCH;
   /** When this process last resumed after a pause. */
   resumedMs = -Infinity;
-  /** No pre-vote against a silent and unreachable leader before this time. */
+  /** The earliest time for the next pre-vote that a silent, unreachable leader can trigger. */
   nextDoubtMs = 0;
 
   nowMs = 0;
@@ -118,20 +121,20 @@ export class Replica {
     const state = { leaderId: this.leaderId, leaderEpoch: this.epoch, votedKey: this.votedKey };
     const text = quorumStateText(state);
     if (text === this.#persisted) return;
-    // Skips the write if only the leader was lost. After a restart this replica would follow the old leader, notice the
-    // loss again, and continue.
+    // Skips the write if the only change is that the leader is now unknown. This is safe: after a restart, the replica
+    // would follow the old leader and notice its loss again.
     if (state.leaderId === NO_NODE && voteText(state) === this.#persistedVote) return;
     this.#persisted = text;
     this.#persistedVote = voteText(state);
     let first = this.effects.length;
     while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
-    // A `leaderChanged` effect was dropped, so the driver was never notified of that leader.
+    // If the merge dropped a `leaderChanged` effect, the driver never saw that leader, so it must be announced again.
     if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
     this.emit({ type: "persist", state });
   }
 
-  /** Tells the driver about a new leader. */
+  /** Emits `leaderChanged` if the leader or the epoch has changed since the last announcement. */
   announceLeader(): void {
     const text = `${this.leaderId}@${this.epoch}`;
     if (text === this.#announced) return;
@@ -169,7 +172,7 @@ export class Replica {
     };
   }
 
-  /** Moves the high watermark forward; it never moves back. */
+  /** Advances the high watermark to `to`. Returns false, and changes nothing, if `to` is not higher. */
   advanceHighWatermark(to: Offset): boolean {
     if (to <= this.highWatermark) return false;
     assert(to <= this.log.logEndOffset, () => `the high watermark ${to} is within the log`);
@@ -182,7 +185,7 @@ export class Replica {
     return true;
   }
 
-  /** Truncates the log to where it agrees with the leader's. */
+  /** Truncates the log to `endOffset`, and reverts the voter set changes in the removed records. */
   truncateTo(endOffset: Offset): void {
     if (endOffset >= this.log.logEndOffset) return;
     assert(
@@ -197,15 +200,15 @@ export class Replica {
   }
 
   /**
-   * The fetch timeout plus jitter. The leader's last responses reach all followers together, so without jitter all
-   * would become candidates at the same moment and split the votes.
+   * Returns the deadline for the leader's next fetch response: the fetch timeout plus jitter from now. Without jitter,
+   * all followers would time out together, become candidates and split the votes.
    */
   fetchDeadlineMs(): number {
     const { fetchTimeoutMs, electionTimeoutMs, random } = this.config;
     return this.nowMs + fetchTimeoutMs + random(Math.floor(electionTimeoutMs / 4) + 1);
   }
 
-  /** An election timeout with its random part (Raft section 5.2). */
+  /** Returns a random timeout between one and two times the configured election timeout (Raft section 5.2). */
   randomElectionTimeoutMs(): number {
     return this.config.electionTimeoutMs + this.config.random(this.config.electionTimeoutMs + 1);
   }

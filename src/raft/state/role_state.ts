@@ -7,7 +7,7 @@ import type { EpochStart, KRaftVersionAt, OffsetAndEpoch, ReplicaKey, Voter, Vot
 import type { Progress, VoterProgress } from "./progress.ts";
 import type { VoteTally } from "./vote_tally.ts";
 
-/** Has no leader: waits for one, or for its election timeout. */
+/** The state of a replica that knows no leader. It waits for a leader or for its election timeout. */
 export interface UnattachedState {
   readonly role: "unattached";
   electionDeadlineMs: number;
@@ -44,7 +44,7 @@ export interface SnapshotDownload {
 
 export interface FollowerState {
   readonly role: "follower";
-  /** When the leader counts as lost. */
+  /** The time at which the leader counts as lost unless it responds to a fetch. */
   fetchDeadlineMs: number;
   /**
    * Whether the leader has responded to a fetch in this epoch. If so, the leader counts as alive, and pre-votes are
@@ -58,10 +58,10 @@ export interface FollowerState {
   upkeepAtMs: number;
 }
 
-/** The one voter change under way (KIP-853). */
+/** The voter change in progress. Only one runs at a time (KIP-853). */
 export interface VoterChange {
   readonly kind: ChangeVoterResponse["type"];
-  /** Null once answered. */
+  /** The token of the request that awaits a reply; null if no reply is pending. */
   token: number | null;
   /** The voter that joins, leaves or changes; null when the set is written to the log unchanged. */
   readonly voter: Voter | null;
@@ -74,15 +74,18 @@ export interface VoterChange {
 export interface LeaderState {
   readonly role: "leader";
   readonly electedMs: number;
-  /** Where this epoch's records begin: the LeaderChange record. */
+  /** The offset of the LeaderChange record that starts this epoch. */
   readonly epochStartOffset: Offset;
-  /** By canonical key text; voters and observers. */
+  /** The progress of all voters and observers, by the text of their canonical replica key. */
   readonly replicas: Map<string, Progress>;
   voters: VoterProgress | null;
   readonly held: HeldFetches;
   /** When to remove observers that no longer fetch. */
   sweepAtMs: number;
-  /** When to announce this leader to each voter that does not fetch; absent: at once. */
+  /**
+   * For each voter, the time to send BeginQuorumEpoch unless the voter fetches first. A voter without an entry is sent
+   * the request at once.
+   */
   readonly announceAtMs: Map<NodeId, number>;
   /** Whether a record of this epoch is committed. */
   isReady: boolean;

@@ -14,13 +14,13 @@ export class VoteTally {
     this.#voters = voters;
   }
 
-  /** Counts a vote: the first answer of each voter, and no others. */
+  /** Records a vote. Ignores repeated responses and nodes that are not voters. */
   record(id: NodeId, isGranted: boolean): void {
     if (this.#votes.has(id) || !this.#voters.some((voter) => voter.id === id)) return;
     this.#votes.set(id, isGranted);
   }
 
-  /** The voter's process is gone. */
+  /** Records that a voter's process seems to have exited. */
   recordGone(id: NodeId): void {
     this.#gone.add(id);
   }
@@ -34,7 +34,7 @@ export class VoteTally {
     return this.#voters.length - this.#count(false) < majorityOf(this.#voters.length);
   }
 
-  /** Whether too many voters' processes are gone for a majority. */
+  /** Whether a majority is impossible if the voters whose processes have exited do not come back. */
   get isHopeless(): boolean {
     const possible = this.#voters.filter(({ id }) => this.#votes.get(id) ?? !this.#gone.has(id));
     return possible.length < majorityOf(this.#voters.length);

@@ -4,7 +4,10 @@ import { type NodeId, type Offset, offset } from "../../core/ids.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import type { KRaftVersionAt, ReplicaKey, Voter, VotersAt } from "../types.ts";
 
-/** Whether two keys can be the same replica: an unknown directory matches any (kraft.version 0). */
+/**
+ * Whether two keys can refer to the same replica. An unknown directory id, as in kraft.version 0, matches any directory
+ * id.
+ */
 export function sameReplica(left: ReplicaKey, right: ReplicaKey): boolean {
   if (left.id !== right.id) return false;
   if (left.directoryId === right.directoryId) return true;
@@ -77,7 +80,7 @@ export class VoterHistory {
     return this.#sets.some(({ voters }) => voters.some((voter) => sameReplica(voter, key)));
   }
 
-  /** Whether a voter set at an offset in [`from`, `to`) has the replica. */
+  /** Whether the replica is in any voter set whose record offset is in [`from`, `to`). */
   hadBetween(from: Offset, to: Offset, key: ReplicaKey): boolean {
     return this.#sets.some((set) =>
       set.offset >= from && set.offset < to && set.voters.some((voter) => isNamedBy(voter, key))
@@ -104,7 +107,7 @@ export class VoterHistory {
     this.#versions = version === null ? this.#versions.filter(({ offset }) => offset < 0) : [version];
   }
 
-  /** Forgets sets that a later, committed one has replaced. */
+  /** Drops the voter sets and versions that a newer, committed record has replaced. */
   trimBelow(highWatermark: Offset): void {
     while (this.#sets.length > 1 && this.#sets[1]!.offset < highWatermark) this.#sets.shift();
     while (this.#versions.length > 1 && this.#versions[1]!.offset < highWatermark) this.#versions.shift();

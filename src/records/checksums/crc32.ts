@@ -1,4 +1,4 @@
-/** CRC32, the checksum of messages before batches of magic 2: reflected polynomial 0xEDB88320, as in gzip. */
+/** The reflected CRC32 polynomial, as in gzip. CRC32 is the checksum of old-format messages (magic 0 and 1). */
 
 const POLYNOMIAL = 0xedb88320;
 

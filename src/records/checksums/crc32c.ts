@@ -1,15 +1,17 @@
 /**
- * CRC32C (Castagnoli), the checksum of record batches: reflected polynomial 0x82F63B78, as in RFC 3720. Long inputs
- * use WebAssembly (see scripts/generate/crc32c.ts). Short ones, for which the copy would cost more than it saves, use
- * the look-up tables here, and so do all inputs where WebAssembly is unavailable.
+ * The reflected polynomial of CRC32C (Castagnoli, RFC 3720), the checksum of record batches. Long inputs use
+ * WebAssembly (see scripts/generate/crc32c.ts). Short inputs use look-up tables, because copying them into WebAssembly
+ * memory costs more than it saves. The tables are also the fallback if WebAssembly is unavailable.
  */
 
 import { BUFFER_AT, CHUNK_BYTES, WASM_BASE64 } from "./crc32c_wasm.ts";
 
 const POLYNOMIAL = 0x82f63b78;
-/** Below this many bytes the tables here are faster, by measurement. */
+/** The minimum input size for WebAssembly. Measurements show that the look-up tables are faster for shorter inputs. */
 const WASM_FROM_BYTES = 192;
-/** How many bytes of long inputs are processed with the tables before the module is loaded. */
+/**
+ * The WebAssembly module is loaded once long inputs add up to this many bytes. Until then, they use the look-up tables.
+ */
 const LOAD_FROM_BYTES = 262144;
 const TABLE_COUNT = 16;
 
@@ -41,10 +43,10 @@ export function extendCrc32c(crc: number, bytes: Uint8Array, from = 0, to: numbe
   return ~update(~crc, bytes, from, to) >>> 0;
 }
 
-/** Adds a range of bytes to a running checksum. Both `start` and the result are inverted. */
+/** Adds a range of bytes to a running checksum. `start` and the result are the bitwise complement of the CRC. */
 type Update = (start: number, bytes: Uint8Array, from: number, to: number) => number;
 
-/** Slicing by eight. Exported for tests. */
+/** Updates a checksum with look-up tables, eight bytes at a time ("slicing-by-8"). Exported for tests. */
 export const updateByTables: Update = (start, bytes, from, to) => {
   let crc = start;
   let at = from;
@@ -76,7 +78,7 @@ let updateLong: Update = (start, bytes, from, to) => {
   return updateLong(start, bytes, from, to);
 };
 
-/** Instantiates the module; throws where the engine does not run it. Exported for tests. */
+/** Instantiates the WebAssembly CRC32C module. Throws if the engine cannot run it. Exported for tests. */
 export function loadWasm(): Update {
   const module = new WebAssembly.Module(Uint8Array.from(atob(WASM_BASE64), (char) => char.charCodeAt(0)));
   const { memory, update } = new WebAssembly.Instance(module).exports as {

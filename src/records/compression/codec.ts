@@ -53,20 +53,25 @@ export function decompress(codec: CompressionName, bytes: Uint8Array, maxOutputB
   }
 }
 
-/** Whether the decompressed output exceeded its limit. */
+/** Whether `error` means that the decompressed output exceeded its size limit. */
 export function isTooLarge(error: unknown): boolean {
   return error instanceof DecompressError && error.reason === "bomb";
 }
 
-/** The most uncompressed bytes that one turn compresses or decompresses: a few milliseconds' work. */
+/**
+ * The maximum uncompressed size that is compressed or decompressed in one iteration of the event loop. This takes a few
+ * milliseconds.
+ */
 export const AT_ONCE_BYTES = 4 * 1024 * 1024;
 
-/** Output up to this size, in bytes, may wait for the garbage collector. */
+/**
+ * Decompressed output up to this size, in bytes, is left to the garbage collector. Larger output is freed explicitly.
+ */
 const LEFT_TO_COLLECTOR_BYTES = 1024 * 1024;
 
 /**
- * Frees a large output that {@link decompress} produced from `source`. Otherwise many megabytes would stay allocated
- * for too long.
+ * Frees the buffer of a large `output` that {@link decompress} produced from `source`. The garbage collector would keep
+ * those megabytes allocated for too long.
  */
 export function discard(output: Uint8Array, source: Uint8Array): void {
   const { buffer } = output;
@@ -95,7 +100,10 @@ export function compress(codec: CompressionName, bytes: Uint8Array, level?: numb
   }
 }
 
-/** The level to use; the default comes from {@link compressionLevels}. */
+/**
+ * Returns `level` after asserting that it is in range. Returns the default from {@link compressionLevels} if `level` is
+ * undefined.
+ */
 export function checkedLevel(codec: keyof typeof compressionLevels, level: number | undefined): number {
   const { min, max, default: byDefault } = compressionLevels[codec];
   if (level === undefined || level === byDefault) return byDefault;

@@ -14,7 +14,7 @@ export class DecompressError extends DecodeError {
   }
 }
 
-/** A payload whose output would exceed `maxOutputBytes`. */
+/** Creates the error for a payload whose decompressed size would exceed `maxOutputBytes`. */
 export function bomb(codec: string, maxOutputBytes: number): DecompressError {
   return new DecompressError(
     "bomb",
@@ -22,7 +22,7 @@ export function bomb(codec: string, maxOutputBytes: number): DecompressError {
   );
 }
 
-/** A malformed payload. */
+/** Creates the error for a malformed compressed payload. */
 export function corrupt(codec: string, what: string): DecompressError {
   return new DecompressError("corrupt", `decompress ${codec}: ${what}`);
 }

@@ -1,11 +1,11 @@
-/** How long changes of a table are delayed. */
+/** The options of `suppress`, which delays the changes of a table. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { Suppressed } from "../steps/suppress.ts";
 import { checked } from "./options.ts";
 import { type Duration, msOf } from "./groups/windows.ts";
 
-/** How many changes may wait; no limit when left out. */
+/** Limits for the buffer of suppressed changes. An omitted limit means unlimited. */
 export interface BufferOptions {
   readonly maxRecords?: number;
   readonly maxBytes?: number;

@@ -3,10 +3,13 @@
 import type { Node } from "./node.ts";
 import { topicOf, type Topology } from "./topology.ts";
 
-/** The longest description, in characters. */
+/** The maximum length of a topology description, in characters. */
 const MAX_LENGTH = 20_000;
 
-/** Such as `from orders`, `count [orders-count]` and `to counts`; null for internal operators. */
+/**
+ * Returns the description line of an operator, such as `from orders`, `count [orders-count]` or `to counts`. Returns
+ * null for internal operators.
+ */
 function lineOf({ kind, source, sink, stores }: Node, applicationId: string): string | null {
   if (source !== undefined) return `from ${topicOf(applicationId, source)}`;
   if (sink !== undefined) return `to ${topicOf(applicationId, sink)}`;
@@ -14,7 +17,10 @@ function lineOf({ kind, source, sink, stores }: Node, applicationId: string): st
   return names.length === 0 ? kind ?? null : `${kind ?? "table"} [${names.join(", ")}]`;
 }
 
-/** Stores are in brackets. An operator with several inputs, such as a merge, is below the first of them. */
+/**
+ * Formats a topology as indented text, with store names in brackets. An operator with several inputs, such as a merge,
+ * shows its downstream operators only under its first input.
+ */
 export function describeTopology({ applicationId, subtopologies, globalTables }: Topology): string {
   const lines = globalTables.map(({ topic, spec }) => `Global table [${spec.name}]\n  from ${topic}`);
   const seen = new Set<Node>();

@@ -16,11 +16,14 @@ export interface Change<V> {
   readonly next: V | null;
   /** The previous value. It is also null when no later operator needs it. */
   readonly previous: V | null;
-  /** Set when a newer change arrived before this change. This change then affects only the history of the row. */
+  /**
+   * Set if the change arrived out of order, after a newer change of the same row. It then affects only the row's
+   * history.
+   */
   readonly isLate?: true;
 }
 
-/** Compiles an operator. `next` calls all following steps; `each` holds them separately. */
+/** Compiles an operator into a step. `next` calls all downstream steps; `each` lists them individually. */
 export type MakeStep = (task: TaskParts, next: Step, each: readonly Step[]) => Step;
 
 /** A topic that a program names, or an internal one. */
@@ -28,27 +31,29 @@ export interface TopicName {
   readonly name: string;
   /** Set for a repartition topic; its full name contains the application id. */
   readonly repartition?: { readonly partitions: number | null; readonly hasPartitioner?: true };
-  /** Set for all topics that match; the name is then the pattern's text. */
+  /** Set if the source reads all topics that match this pattern. `name` is then the text of the pattern. */
   readonly pattern?: RegExp;
 }
 
-/** An operator. */
+/** An operator in the graph of a stream program. */
 export interface Node {
   /** The operator's name in a description of the topology; left out for internal operators. */
   readonly kind?: string;
   /** The next operators, which get each record in the order of their declaration. */
   readonly children: Node[];
   readonly make: MakeStep;
-  /** The program's function. Its source text distinguishes the operator from others of its kind. */
+  /**
+   * The user function that the operator runs. Its source text distinguishes the operator from others of the same kind.
+   */
   readonly code?: object | undefined;
-  /** Set where the program's code may use stream time. */
+  /** Set if the operator runs user code that may depend on stream time. */
   readonly hasTimers?: true;
-  /** The topic that it reads, if it is a source. */
+  /** The topic that the operator reads, if the operator is a source. */
   readonly source?: TopicName;
   /** The topic that the operator writes to. Omitted if the topic is chosen per record. */
   readonly sink?: TopicName;
-  /** The serdes of its topic. */
+  /** The key and value serdes of the operator's topic. */
   readonly serdes?: Serdes;
-  /** The stores that it uses. Operators with a common store are in the same subtopology. */
+  /** The stores that the operator uses. Operators that share a store are in the same subtopology. */
   readonly stores: StoreSpec[];
 }

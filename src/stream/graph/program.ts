@@ -28,9 +28,9 @@ export class Program {
   }
 
   /**
-   * Returns the name of a store or a repartition topic. This is the name that the program chose, or else `usual`, with
-   * a number from its second use on. A chosen name also counts as a use. Otherwise choosing a name would rename the
-   * other stores, and they would lose their state.
+   * Returns the name of a store or repartition topic: `chosen` if the program gave a name, otherwise the default name
+   * `usual`. A default name gets a number from its second use on. A chosen name also takes a number, so that naming one
+   * store does not renumber the others, which would lose their state.
    */
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;
@@ -41,11 +41,17 @@ export class Program {
   }
 }
 
-/** The program and the executable may each load their own copy of this file, so they share the program in a global. */
+/**
+ * The key of the global variable that holds the current program. A global is needed because the user's program and the
+ * executable may each load their own copy of this file.
+ */
 const place = Symbol.for("sluice.stream.program");
 const shared = globalThis as { [place]?: Program | undefined };
 
-/** The programs by their modules, because a runtime runs each module only once. */
+/**
+ * Caches each declared program by its module. A runtime evaluates a module only once, so a second import would declare
+ * nothing.
+ */
 const known = new WeakMap<object, Program>();
 
 /** The program that is being declared. */

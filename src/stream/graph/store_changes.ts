@@ -1,4 +1,4 @@
-/** Compares the stores of two versions of a program. Only the name of a store links it to its state. */
+/** A store as it is recorded for comparing two versions of a program. Only its name links a store to its state. */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -9,7 +9,7 @@ import type { Topology } from "./topology.ts";
 
 export interface KnownStore {
   readonly name: string;
-  /** Its changelog. */
+  /** The store's changelog topic. */
   readonly topic: string;
   readonly layout: string;
   /**
@@ -17,9 +17,12 @@ export interface KnownStore {
    * kind.
    */
   readonly origin: string;
-  /** The topics that the store's records come from, sorted. Missing in the records of earlier releases. */
+  /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
   readonly sources?: readonly string[];
-  /** The store's name without its number, if the name depends on the order of the operators; otherwise null. */
+  /**
+   * The base of the store's generated name, without the number that depends on the operator order. Null if the program
+   * named the store.
+   */
   readonly family: string | null;
   /** Whether a new store is filled from the source topic of its table. */
   readonly isFilled: boolean;
@@ -51,7 +54,7 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
   };
   const sourcesOf = (node: Node): string[] => {
     const above = new Set([node]);
-    // The set grows during the loop.
+    // Collects all upstream nodes. The loop also visits the nodes that it adds to the set.
     for (const one of above) for (const parent of parentsOf(one)) above.add(parent);
     const names = [...above].flatMap(({ source }) => source && !source.repartition ? source.name : []);
     return [...new Set(names)].sort();
@@ -69,9 +72,9 @@ export function knownStores({ subtopologies, families }: Topology): KnownStore[]
 }
 
 export interface StoreChanges {
-  /** State would be lost or misread. */
+  /** Descriptions of the store changes that would lose state or misread it. */
   readonly conflicts: readonly string[];
-  /** Stores that are added or removed, or whose sources partly change. */
+  /** Descriptions of the changes that need only a warning: added stores, removed stores, and partly changed sources. */
   readonly notes: readonly string[];
 }
 
@@ -110,7 +113,7 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
       ? `store "${store.name}" may now belong to a different operator, which would inherit its state`
       : [];
   });
-  // If one store is removed and another is added, it is most likely the same store, renamed.
+  // Treats a removed store together with an added store as a conflict, because the store was most likely renamed.
   const isRenamed = added.length > 0 && removed.some(({ isFilled }) => !isFilled);
   return isRenamed
     ? { conflicts: [...conflicts, ...end, ...begin], notes: mixed }

@@ -11,13 +11,11 @@ import type { StoreSpec } from "../stores/store.ts";
 export interface Topology {
   readonly applicationId: string;
   readonly subtopologies: readonly Subtopology[];
-  /**
-   * Tables of which every instance has all partitions. They are read from the beginning before the first task starts.
-   */
+  /** The global tables. Every instance reads all their partitions from the beginning, before the first task starts. */
   readonly globalTables: readonly GlobalTable[];
-  /** The host sets the registry here, before the first task starts. */
+  /** The holder of the schema registry. The host sets the registry before the first task starts. */
   readonly schemas: ProgramSchemas;
-  /** The host sets here how the application writes keys, before the first task starts. */
+  /** How the application serializes object keys. The host configures this before the first task starts. */
   readonly keyForm: KeyForm;
   /** The generated names, each paired with its base name (the name without the number). */
   readonly families: readonly (readonly [name: string, family: string])[];
@@ -28,15 +26,18 @@ export interface Topology {
  * 3 of all sources.
  */
 export interface Subtopology {
-  /** Counts from 0 in the order in which the program names the sources. */
+  /**
+   * The number of the subtopology. Numbering starts at 0 and follows the order in which the program declares its
+   * sources.
+   */
   readonly id: number;
-  /** The topics it reads, internal ones included. */
+  /** The topics that the subtopology reads, including internal topics. */
   readonly sources: readonly string[];
   /** The subtopology also reads the topics that match one of these patterns. */
   readonly patterns: readonly RegExp[];
   /** Sources that are joined, so they need the same number of partitions and the same partitioner. */
   readonly copartitioned: readonly (readonly string[])[];
-  /** The internal topics that it writes for another subtopology to read. */
+  /** The repartition topics that this subtopology writes and another subtopology reads. */
   readonly repartitions: readonly RepartitionTopic[];
   /** All other topics that the subtopology writes to, except topics that are chosen per record. */
   readonly sinks: readonly string[];
@@ -45,25 +46,31 @@ export interface Subtopology {
 }
 
 export interface RepartitionTopic {
-  /** `APPLICATION-NAME-repartition` */
+  /** The topic name, in the form `APPLICATION-NAME-repartition`. */
   readonly topic: string;
-  /** Null means the largest partition count among the sources of the subtopology that writes the topic. */
+  /**
+   * The partition count of the topic. Null selects the largest partition count among the sources of the subtopology
+   * that writes it.
+   */
   readonly partitions: number | null;
-  /** Set where the program chooses the partitions of the records. */
+  /** Set if the program supplies its own partitioner for this topic. */
   readonly hasPartitioner?: true;
 }
 
 export interface StoreDescription {
   readonly name: string;
   readonly changelog: Changelog;
-  /** What a task opens. */
+  /** The specification from which each task opens the store. */
   readonly spec: StoreSpec;
 }
 
 export interface Changelog {
-  /** `APPLICATION-STORE-changelog` */
+  /** The topic name, in the form `APPLICATION-STORE-changelog`. */
   readonly topic: string;
-  /** How long records of windows must stay at least (`cleanup.policy=compact,delete`); null: `compact`. */
+  /**
+   * The minimum retention of a windowed store's changelog, which uses `cleanup.policy=compact,delete`. Null for a
+   * changelog that is only compacted.
+   */
   readonly retentionMs: number | null;
   /** How long records must stay uncompacted (`min.compaction.lag.ms`), for a store that keeps earlier values. */
   readonly historyMs?: number;
@@ -84,7 +91,7 @@ export function matches({ subtopologies }: Topology, pattern: RegExp, topic: str
     !subtopologies.some(({ sinks }) => sinks.includes(topic));
 }
 
-/** The sources of a subtopology that read a topic. */
+/** Returns the source operators of a subtopology that read `topic`. */
 export function readersOf(topology: Topology, { nodes }: Subtopology, topic: string): Node[] {
   return nodes.filter(({ source }) =>
     source !== undefined &&
@@ -94,7 +101,7 @@ export function readersOf(topology: Topology, { nodes }: Subtopology, topic: str
   );
 }
 
-/** How the program reads a topic; undefined when it does not. */
+/** Returns the serdes with which the program reads `topic`; undefined if the program does not read it. */
 export function serdesOfSource(topology: Topology, topic: string): Serdes | undefined {
   return topology.globalTables.find((table) => table.topic === topic) ??
     topology.subtopologies.flatMap((one) => readersOf(topology, one, topic))[0]?.serdes;
@@ -104,12 +111,15 @@ export function hasStores({ subtopologies, globalTables }: Topology): boolean {
   return globalTables.length > 0 || subtopologies.some(({ stores }) => stores.length > 0);
 }
 
-/** The whole name of a topic of an application. */
+/**
+ * Returns the full name of a topic. A repartition topic gets the application id as a prefix and "-repartition" as a
+ * suffix.
+ */
 export function topicOf(applicationId: string, { name, repartition }: TopicName): string {
   return repartition === undefined ? name : `${applicationId}-${name}-repartition`;
 }
 
-/** The internal topics: only the application reads and writes them. */
+/** Returns the names of the repartition and changelog topics. Only the application itself reads and writes them. */
 export function internalTopics({ subtopologies }: Pick<Topology, "subtopologies">): ReadonlySet<string> {
   return new Set(subtopologies.flatMap(({ repartitions, stores }) => [
     ...repartitions.map(({ topic }) => topic),

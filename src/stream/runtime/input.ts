@@ -7,7 +7,7 @@ import { Deque } from "../../core/collections/deque.ts";
 export class Input implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  /** The next record for the task; null if none is available now. It is a view that {@link advance} changes. */
+  /** The next record for the task; null if none is buffered. It is a reused view, which {@link advance} overwrites. */
   head: FetchedRecord | null = null;
   /** The next offset: the task has received all records below it. */
   offset: number;
@@ -20,7 +20,7 @@ export class Input implements TopicPartition {
   sizeBytes = 0;
   readonly #chunks = new Deque<FetchedRecords>();
   #records: Iterator<FetchedRecord, void> | null = null;
-  /** The end of the partition at the last fetch. */
+  /** The end offset of the partition, as of the last fetch. */
   #endOffset: number;
 
   constructor({ topic, partition }: TopicPartition, offset: number, endOffset: number) {
@@ -45,7 +45,7 @@ export class Input implements TopicPartition {
     if (this.head === null) this.#open();
   }
 
-  /** Moves on from {@link head}, which the task has received, to the next record. */
+  /** Moves to the next record. Call it after the task has received {@link head}. */
   advance(): void {
     this.offset = this.head!.offset + 1;
     const { value } = this.#records!.next();

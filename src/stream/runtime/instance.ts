@@ -1,4 +1,6 @@
-/** An instance of an application: runs its tasks until it is stopped, also after outages of the cluster. */
+/**
+ * Runs the tasks of one application instance until it is stopped. The instance resumes after outages of the cluster.
+ */
 
 import { Cluster } from "../../client/cluster.ts";
 import { BrokerError, isRetriable, NotServedError } from "../../client/errors.ts";
@@ -25,16 +27,22 @@ import { Session, type StreamClusters } from "./session.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
-/** How many times the same records may stall a session before the instance fails. */
+/** The instance fails after the same records have caused a group or transaction timeout this many times. */
 const MAX_STALLS = 3;
-/** How often to look for new topics that match a pattern and for files of tasks that have moved, in milliseconds. */
+/**
+ * The interval of the upkeep, in milliseconds. The upkeep looks for new topics that match a pattern, and deletes the
+ * files of tasks that have moved away.
+ */
 const UPKEEP_INTERVAL_MS = 5_000;
 
-/** Errors after which a new session continues from the last commit, besides the retriable ones. */
+/**
+ * Error codes that are not retriable, but from which the instance recovers by starting a new session at the last
+ * commit.
+ */
 const passingCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.INVALID_TXN_STATE,
-  // Retention has deleted records of a changelog that was being restored.
+  // Occurs when retention deletes records of a changelog that is being restored.
   ErrorCode.OFFSET_OUT_OF_RANGE,
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.TRANSACTION_ABORTABLE,
@@ -56,7 +64,7 @@ export class StreamInstance {
   #isStopped = false;
   readonly #stopped = Promise.withResolvers<void>();
 
-  /** The caller closes the cluster. */
+  /** The caller remains responsible for closing `cluster`. */
   constructor(cluster: Cluster, options: Pick<StreamOptions, "topology"> & Partial<StreamOptions>) {
     this.#clusters = { reads: new Cluster(cluster.options), writes: cluster };
     this.#options = { ...defaultStreamOptions, ...options };
@@ -64,14 +72,14 @@ export class StreamInstance {
     this.#problems = new ProblemCounts(cluster.options.logger);
   }
 
-  /** How many records have come too late since the start. */
+  /** The number of late records since the instance started. */
   get lateCount(): number {
     return this.#late.count;
   }
 
   /**
-   * Resolves after {@link stop}. Throws `RecordFailure` when the program fails on a record, `UsageError` when the
-   * topics do not fit the program, and errors of the client that are not retriable.
+   * Runs the instance, and resolves after {@link stop}. Throws `RecordFailure` if the program fails on a record, and
+   * `UsageError` if the topics do not fit the program. Also throws client errors that are not retriable.
    */
   async run(): Promise<void> {
     const { clock, timers, random, logger } = this.#clusters.writes.options;
@@ -128,7 +136,10 @@ export class StreamInstance {
     );
   }
 
-  /** Resolves when the instance is stopped, or the topics that match its patterns have changed. */
+  /**
+   * Runs one session. Resolves when the instance is stopped, or when the set of topics that match its patterns has
+   * changed.
+   */
   async #runSession(): Promise<void> {
     const cluster = this.#clusters.writes;
     const topology = await withMatchingTopics(cluster, this.#options);

@@ -16,7 +16,10 @@ export function lateReason({ store, timeMs }: Pick<LateRecord, "store" | "timeMs
 }
 
 export class LateRecords {
-  /** Since the start of the instance. Records that are processed again after an error count again. */
+  /**
+   * The number of late records since the instance started. A record that is processed again after an error is counted
+   * again.
+   */
   count = 0;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -25,7 +28,7 @@ export class LateRecords {
   #toldMs = -Infinity;
   #last = "";
 
-  /** `topic` is where late records go, if anywhere. */
+  /** `topic` is the topic that receives late records; null if they are dropped. */
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }, topic: string | null) {
     this.#clock = clock;
     this.#logger = logger;

@@ -8,16 +8,22 @@ import type { StateDirectory } from "./state/state_directory.ts";
 import type { Guarantee } from "./output/writer.ts";
 
 export interface StreamOptions {
-  /** Its `applicationId` is also the group that all instances are members of. */
+  /** The topology to run. Its `applicationId` is also the id of the consumer group that all instances join. */
   readonly topology: Topology;
   readonly guarantee: Guarantee;
   /** `commit.interval.ms`: with exactly-once, results become visible after this time. */
   readonly commitIntervalMs: number;
-  /** `errors.dead.letter.queue.topic.name`: the topic for records that fail; null ends the program instead. */
+  /**
+   * `errors.dead.letter.queue.topic.name`: the topic for records that fail. If it is null, a failed record ends the
+   * program.
+   */
   readonly deadLetterTopic: string | null;
-  /** The topic for records that come too late for a window, a join or a history; null drops them. */
+  /**
+   * The topic for records that arrive too late for a window, a join or a versioned table. If it is null, they are
+   * dropped.
+   */
   readonly lateTopic: string | null;
-  /** After this many milliseconds without a record, stream time follows the clock; null for never. */
+  /** After this many milliseconds without a record, stream time advances with the wall clock. Null disables this. */
   readonly idleTimeoutMs: number | null;
   /** Whether a program may start although its stores would lose their state or get the state of another store. */
   readonly acceptsStateChanges: boolean;
@@ -64,8 +70,9 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   idleTimeoutMs: null,
   acceptsStateChanges: false,
   startAt: "start",
-  // Must be longer than a rebalance, because nothing is committed during one, and a rebalance waits for the session
-  // timeout of a dead member. The other instances abort the transaction of a dead instance before this timeout.
+  // The transaction timeout must be longer than a rebalance, because nothing is committed during a rebalance. A
+  // rebalance can last as long as a dead member's session timeout. The long timeout does not delay failover, because
+  // other instances abort a dead instance's transaction.
   transactionTimeoutMs: 60_000,
   rebalanceTimeoutMs: 300_000,
   producer: {},

@@ -1,6 +1,6 @@
 /**
- * Counts the problems of record_problems.ts. Warns at the first record, each time the count has grown tenfold, and at
- * the end.
+ * The counter of one kind of record problem (see record_problems.ts). A warning is logged for the first record, each
+ * time the count grows tenfold, and at the end.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -29,7 +29,7 @@ export class ProblemCounts {
     if (count.total >= 10 * warned) this.#warn(problem, count);
   }
 
-  /** Warns of the records since the last warning. */
+  /** Logs a warning for each problem that has occurred again since its last warning. */
   flush(): void {
     for (const [problem, count] of this.#counts) if (count.total > count.warned) this.#warn(problem, count);
   }

@@ -19,19 +19,25 @@ export interface RunningTaskParts {
   readonly local: LocalState;
   readonly fill: TableFill;
   readonly inputs: readonly Input[];
-  /** Whether the initial offsets must be committed, because the next start would find different offsets. */
+  /**
+   * Whether the initial offsets must be committed even if no record is processed. Otherwise the next start could begin
+   * at different offsets.
+   */
   readonly mustCommit?: boolean;
   readonly clock: Clock;
-  /** A promise to await before the next record, or null. */
+  /** Returns a promise to await before the next record, or null if there is no need to wait. */
   readonly busy: () => Promise<void> | null;
 }
 
-/** The longest wait for the program since the last commit. */
+/** The longest time that the user's program has blocked a task since the last commit. */
 export interface Stall {
   readonly ms: number;
   /** A human-readable description of the records that the program was busy with. */
   readonly records: string;
-  /** Equal for each attempt to process these records. */
+  /**
+   * Identifies the stalled records. It stays the same when the records are retried, so that repeated stalls can be
+   * counted.
+   */
   readonly id: string;
 }
 
@@ -60,12 +66,12 @@ export class RunningTask {
     this.#busy = busy;
   }
 
-  /** Such as `0_3`, as Kafka Streams names it. */
+  /** The task's name in the format of Kafka Streams, such as `0_3`. */
   get name(): string {
     return `${this.subtopology.id}_${this.task.partition}`;
   }
 
-  /** Whether its stores have all their rows. */
+  /** Whether the task's table stores have been filled from their source topics. */
   get isFilled(): boolean {
     return this.#fill.isDone;
   }
@@ -99,7 +105,7 @@ export class RunningTask {
         last = input;
         count++;
         busy = this.#busy();
-        // Checks the time now, because the wait may have been long.
+        // Leaves the loop to check the clock, because the asynchronous step may have taken long.
         if (pending !== undefined) break;
       }
       nowMs = this.#clock.monotonicMs();
@@ -130,7 +136,10 @@ export class RunningTask {
     return ranges.join(" and ");
   }
 
-  /** `input` is the source of the slow record, if known. */
+  /**
+   * Records a stall of `ms` milliseconds if it is the longest since the last commit. `input` is the source of the slow
+   * record, if known.
+   */
   #noteStall(ms: number, input: Input | null): void {
     if (ms <= (this.stall?.ms ?? 0)) return;
     const records = input === null
@@ -145,7 +154,10 @@ export class RunningTask {
       this.task.marks !== this.#committedMarks;
   }
 
-  /** Returns the offsets to commit once all output of the task is stored. They carry the task's marks as metadata. */
+  /**
+   * Returns the offsets to commit once all output of the task is stored. Their metadata holds the task's `marks`: saved
+   * times, such as its stream time.
+   */
   offsets(): OffsetToCommit[] {
     const { marks: metadata } = this.task;
     return this.inputs.map(({ topic, partition, offset, leaderEpoch }) => ({

@@ -34,18 +34,18 @@ import { atLeastOnceWriter, exactlyOnceWriter, removedFrom, type Writer } from "
 
 /** How often a busy task checks whether a commit is due, in milliseconds. */
 const SLICE_MS = 20;
-/** How long a task runs before rebalances and other tasks get a turn, in milliseconds. */
+/** How long a task may run before it yields to rebalances and other tasks, in milliseconds. */
 const TURN_MS = 250;
 /** How often timers of the wall clock are checked, in milliseconds. */
 const TICK_MS = 100;
 /** A source with more unprocessed bytes than this is paused until its task has processed them. */
 const MAX_WAITING_BYTES = 524_288;
-/** The maximum bytes of one source in a response. */
+/** The maximum number of bytes per source partition in a fetch response. */
 const FETCH_BYTES = 262_144;
 /**
- * Above this many fetched bytes, fetching stops until tasks have taken them. A low limit is better for two reasons.
- * Records of paused sources are dropped and fetched again. Also, the results of other tasks wait behind all records
- * that were fetched before them.
+ * Fetching pauses while more than this many fetched bytes wait for tasks. The limit is low for two reasons. First, the
+ * buffered records of a paused source are dropped and fetched again. Second, a task's records must wait behind all
+ * records that were fetched earlier.
  */
 const MAX_FETCHED_BYTES = 1_048_576;
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -61,8 +61,8 @@ const TIME_INTERVAL_MS = 200;
 const STEP_SHARE = 0.75;
 
 /**
- * The connections of an instance. They are separate, because on a shared connection commits would wait behind long
- * polls.
+ * The two cluster clients of an instance, one for reads and one for writes. On a shared connection, commits would wait
+ * behind long polls.
  */
 export interface StreamClusters {
   readonly reads: Cluster;
@@ -95,9 +95,11 @@ export class Session {
   readonly #tasks: Tasks;
   readonly #globals: GlobalTables;
   readonly #standbys: Standbys | null;
-  /** The standby plan of the last rebalance; null once it has been carried out. */
+  /** The standby copies that the last rebalance assigned to this instance; null once that plan has been applied. */
   #plan: StandbyPlan | null = null;
-  /** Resolves after the last queued work: tasks, commits and rebalances take turns. */
+  /**
+   * Resolves when all queued work is done. It acts as a lock, so that tasks, commits and rebalances run one at a time.
+   */
   #turn: Promise<unknown> = Promise.resolve();
   #timer: Timer | null = null;
   #stuckTimer: Timer | null = null;
@@ -147,7 +149,7 @@ export class Session {
   static async open(clusters: StreamClusters, options: StreamOptions, parts: SessionParts): Promise<Session> {
     const { topology, guarantee, sessionTimeoutMs, heartbeatIntervalMs } = options;
     const groupId = topology.applicationId;
-    // Each session uses a new id, because a request with an earlier id might still be in flight.
+    // Each session uses a new transactional id, because a request of an earlier session might still be in flight.
     const transactionalId = newTransactionalId(groupId, clusters.writes.options.random);
     let session: Session | null = null;
     const ofTasks = {
@@ -260,7 +262,10 @@ export class Session {
     await this.#closeWriter();
   }
 
-  /** Aborts an open transaction, so that other instances do not wait for it. Never waits for a broker that is gone. */
+  /**
+   * Closes the writer, which aborts an open transaction so that other instances need not wait for it. Gives up after a
+   * timeout, because the broker may be down.
+   */
   async #closeWriter(): Promise<void> {
     await within(this.#clusters.writes.options.timers, CLOSE_TIMEOUT_MS, this.#writer.close());
   }
@@ -283,7 +288,8 @@ export class Session {
   }
 
   /**
-   * Skips a record without writing it to the dead-letter topic, because each instance reads the record at each start.
+   * Handles a failed record of a global table. Throws if no dead-letter topic is configured; otherwise logs and skips
+   * the record. It is not written to that topic, because every instance would write it again at every start.
    */
   #onGlobalFailure(failure: RecordFailure): void {
     if (this.#options.deadLetterTopic === null) throw failure;
@@ -309,7 +315,10 @@ export class Session {
     if (!this.#tasks.isRestoring(running)) await this.#work(running);
   }
 
-  /** Runs a task for a turn, and pauses sources that are too far ahead; returns whether it has more records. */
+  /**
+   * Runs a task for one time slice, and pauses the sources that have too many buffered bytes. Returns whether the task
+   * has more records.
+   */
   async #work(running: RunningTask): Promise<boolean> {
     const hasMore = await this.#runFor(TURN_MS, running);
     if (!this.#isOver) this.#time.apply(running);
@@ -353,8 +362,8 @@ export class Session {
   }
 
   /**
-   * A rejected commit is not an error here, because the session is ending anyway. Other instances repeat the
-   * uncommitted work.
+   * Commits before tasks are revoked, and returns whether that succeeded. If the session is closing, a failed commit is
+   * only logged, because another instance repeats the uncommitted work.
    */
   async #commitLast(): Promise<boolean> {
     try {
@@ -395,7 +404,10 @@ export class Session {
     });
   }
 
-  /** While the cluster does not respond, time does not advance. */
+  /**
+   * Periodically queries the cluster for the progress that advances stream time. While the queries fail, that time does
+   * not advance.
+   */
   #followTime(): void {
     if (this.#isOver) return;
     const { timers, logger } = this.#clusters.writes.options;
@@ -423,7 +435,10 @@ export class Session {
     });
   }
 
-  /** Runs waiting records and timers, and commits, also while no new records come. */
+  /**
+   * Schedules the periodic work: processing buffered records, running timers and committing. It runs even when no new
+   * records arrive.
+   */
   #setTimer(isBusy = false): void {
     if (this.#isOver) return;
     const { timers } = this.#clusters.reads.options;

@@ -20,13 +20,16 @@ import type { Topology } from "../graph/topology.ts";
 import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 import { partitionsOf, shapeOf, type TaskAssignorOptions, withTasks } from "./task_assignor.ts";
 
-/** The maximum lag, in records, that a copy may have for its task to start from it (`acceptable.recovery.lag`). */
+/**
+ * The maximum lag, in records, at which a standby copy counts as up to date and can take over its task
+ * (`acceptable.recovery.lag`).
+ */
 export const ACCEPTABLE_LAG = 10_000;
 
-/** The lag of the copies of an instance in records, by task; null while it is unknown. */
+/** The lag in records of each standby copy of an instance, by task name. A lag is null while it is unknown. */
 export type Lags = Readonly<Record<string, number | null>>;
 
-/** The standby copies of an instance, by task. */
+/** The standby copies that the group leader assigns to an instance, as task names. */
 export interface StandbyPlan {
   readonly copies: readonly string[];
   /** The tasks that move to the instance when their copies are up to date. */
@@ -48,7 +51,9 @@ interface MemberState {
 
 const NO_PLAN: StandbyPlan = { copies: [], moving: [] };
 
-/** All members are instances of the same program, so the bytes need no checks. */
+/**
+ * Encodes the assignor's user data as JSON. It is decoded without validation, because all members run the same program.
+ */
 const encode = (message: MemberState | (StandbyPlan & ToldTopology)) => encodeUtf8(JSON.stringify(message));
 const decode = (data: Uint8Array) => JSON.parse(decodeUtf8(data, 0, data.length));
 
@@ -105,7 +110,8 @@ function tasksOf({ subtopologies }: Topology, counts: PartitionCounts): TaskToPl
 }
 
 /**
- * Represents each task of the member as a topic with one partition, because each task has different candidate members.
+ * Converts a member's owned tasks into one-partition topics named after the tasks. This lets the balancer use a
+ * different set of candidate members for each task.
  */
 function withNames(member: AssignorMember): AssignorMember {
   const owned = new Map<string, readonly number[]>();
@@ -116,7 +122,7 @@ function withNames(member: AssignorMember): AssignorMember {
 }
 
 interface World {
-  /** The members by rank, with tasks instead of partitions. */
+  /** The group's members in rank order. Their subscriptions list tasks instead of partitions. */
   readonly members: readonly AssignorMember[];
   readonly lags: readonly Lags[];
   readonly replicas: number;
@@ -127,7 +133,7 @@ interface Placed {
   readonly plan: { readonly copies: string[]; readonly moving: string[] };
 }
 
-/** The tasks and copies of each member, by rank. */
+/** Assigns the tasks and standby copies. Returns one entry per member, in rank order. */
 function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   const { members, lags, replicas } = world;
   const placed = members.map((): Placed => ({ tasks: [], plan: { copies: [], moving: [] } }));
@@ -137,7 +143,8 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   for (const { name, hasStores } of tasks) {
     const { former, next } = now.get(name)!;
     const isFree = former === NOBODY || former === next;
-    // The owner must release the task first, and then keeps a copy. All copies stay until the next rebalance.
+    // Assigns a task only if no other member still owns it. Otherwise the owner must release it first and keeps a
+    // standby copy; existing copies also stay until the next rebalance.
     if (isFree) placed[next]!.tasks.push(name);
     if (!hasStores) continue;
     const target = later.get(name)!.next;
@@ -159,7 +166,8 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
 }
 
 /**
- * The members that may run a task with stores: its owner and those with an up-to-date copy, or else the best member.
+ * Returns the ranks of the members that may run a stateful task: its owner and the members with an up-to-date standby
+ * copy. If there are none, returns the members with the lowest lag.
  */
 function ranksWithState(name: string, { members, lags }: World): readonly number[] {
   const ranks = members.map((_, rank) => rank);
@@ -180,7 +188,10 @@ function isLevel(owners: Owners, memberCount: number): boolean {
   return Math.max(...loads) - Math.min(...loads) <= 1;
 }
 
-/** Makes the loads as equal as `candidatesOf` allows. */
+/**
+ * Spreads the tasks over the members as evenly as possible. Each task goes to one of the members that `candidatesOf`
+ * returns for it.
+ */
 function balance(
   tasks: readonly TaskToPlace[],
   members: readonly AssignorMember[],

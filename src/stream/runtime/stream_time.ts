@@ -20,10 +20,14 @@ import type { RunningTask } from "./running_task.ts";
 import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
 /**
- * A task that has read all its records counts as idle. Its time follows the time of the other tasks with this delay.
+ * How far the time of an idle task lags behind the other tasks, in milliseconds. A task is idle when it has read all
+ * its records.
  */
 const IDLE_MS = 1_000;
-/** The maximum number of limits that wait for a task to read further. */
+/**
+ * The maximum number of queued time limits per task. A limit is queued until the task has read up to the offsets that
+ * belong to it.
+ */
 const MAX_WAITING = 1_000;
 
 interface StreamTimeParts {
@@ -33,14 +37,14 @@ interface StreamTimeParts {
   readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
 }
 
-/** The last commit of a task. */
+/** The progress of an upstream task, according to its last commit. */
 interface Progress {
   /** Whether the task's topics have unprocessed records, not counting repartition topics. */
   readonly isBehind: boolean;
   readonly timeMs: number;
-  /** The largest timestamp that it has read or written. */
+  /** The largest timestamp that the task has read or written. */
   readonly latestMs: number;
-  /** The task's own time limit; null if it has none. */
+  /** The limit that upstream tasks put on this task's stream time; null if there is none. */
   readonly limitMs: number | null;
 }
 
@@ -53,14 +57,17 @@ function limitOf(tasks: readonly Progress[], idleMs: number): number {
 }
 
 interface Followed {
-  /** Each limit applies once the task has read up to the end offsets, which are listed by topic. */
+  /**
+   * The queued limits for the task's stream time. Each takes effect once the task has read up to the offsets in `ends`,
+   * which are keyed by topic.
+   */
   readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
   /**
    * The start of the current period in which neither the task nor any upstream task has had a record. Null while one of
    * them has records.
    */
   quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
-  /** The time to which the clock has advanced the task. */
+  /** The stream time that the task should advance to because it is idle; -1 if the idle timeout has not passed. */
   clockMs: number;
 }
 
@@ -69,7 +76,7 @@ export class StreamTime {
   readonly #held: ReadonlySet<Subtopology>;
   readonly #internal: ReadonlySet<string>;
   readonly #followed = new WeakMap<RunningTask, Followed>();
-  /** The latest timestamps of the tasks upstream of each subtopology at the last checks, oldest first. */
+  /** For each subtopology, the largest timestamp of its upstream tasks at each recent check, oldest check first. */
   readonly #latest = new Map<Subtopology, { readonly atMs: number; readonly ms: number }[]>();
 
   constructor(parts: StreamTimeParts) {
@@ -106,7 +113,7 @@ export class StreamTime {
     }
   }
 
-  /** Advances the time of a task as far as the last checks allow. */
+  /** Advances a task's stream time as far as the results of {@link look} allow. */
   apply(running: RunningTask): void {
     const followed = this.#followed.get(running);
     if (followed === undefined) return;
@@ -144,8 +151,8 @@ export class StreamTime {
     const timeMs = running.task.streamTimeMs;
     const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
-    // Also tracks the progress of upstream tasks, because they may be processing a backlog that has no record for this
-    // partition.
+    // Progress of upstream tasks also restarts the idle timeout, because they may be processing a backlog that has no
+    // records for this partition.
     const stamp = before.map(({ latestMs }) => latestMs).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };

@@ -15,10 +15,13 @@ import { describeTopology } from "../graph/description.ts";
 import type { Subtopology, Topology } from "../graph/topology.ts";
 import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 
-/** A hash of the tasks and stores. Instances with a different hash cannot use the same application id. */
+/**
+ * Returns a hash of the topology's sources and stores. Instances with different hashes cannot run under the same
+ * application id.
+ */
 export function shapeOf({ subtopologies }: Topology): string {
-  // The hash uses the topic of a table as its changelog. Earlier releases compute the same hash, so instances can be
-  // upgraded one by one.
+  // For a table that is read from a topic, hashes the source topic instead of the changelog. This keeps the hash equal
+  // to that of earlier releases, which allows a rolling upgrade.
   const shape = subtopologies.map(({ sources, patterns, stores }) => [
     patterns.length === 0 ? sources : patterns.map(String),
     stores.map(({ spec: { source }, changelog: { topic, ...rest } }) => ({
@@ -31,7 +34,10 @@ export function shapeOf({ subtopologies }: Topology): string {
 }
 
 export interface TaskAssignorOptions {
-  /** Sent to the group's leader, so that it does not abort the transactions of this instance. */
+  /**
+   * This instance's transactional id. It is sent to the group leader, so that the leader does not abort this instance's
+   * transactions.
+   */
   readonly transactionalId: string;
   /** Called in the leader of the group, with the transactional ids of all members. */
   readonly onMembers: (transactionalIds: ReadonlySet<string>) => void;
@@ -52,7 +58,8 @@ export function taskAssignor(
       return new Uint8Array([...ofSticky, ...encodeUtf8(transactionalId)]);
     },
     assign(partitionCounts, members): Assignments {
-      // Checks again, because partitions may have been added while the program runs.
+      // Checks again that joined topics have equal partition counts, because partitions may have been added since the
+      // start.
       checkJoined(topology, partitionCounts);
       first = members[0];
       onMembers(new Set(members.map(transactionalIdOf)));
@@ -69,12 +76,15 @@ export function taskAssignor(
   };
 }
 
-/** The generation takes the first four bytes of the user data. */
+/** Reads a member's transactional id from its user data. The id follows the four bytes of the generation. */
 function transactionalIdOf({ subscription: { userData } }: AssignorMember): string {
   return userData === null ? "" : decodeUtf8(userData, 4, userData.length);
 }
 
-/** The member with subtopologies instead of topics. */
+/**
+ * Converts a member's subscription for the sticky assignor: subtopologies take the place of topics, and tasks the place
+ * of partitions.
+ */
 export function withTasks(member: AssignorMember, subtopologies: readonly Subtopology[]): AssignorMember {
   const { subscription } = member;
   const owned = new Map<string, readonly number[]>();
@@ -86,7 +96,7 @@ export function withTasks(member: AssignorMember, subtopologies: readonly Subtop
   return { ...member, subscription: { ...subscription, topics, owned } };
 }
 
-/** The source partitions of tasks. */
+/** Converts assigned tasks to the source partitions that they read. */
 export function partitionsOf(
   tasks: TopicPartitions,
   subtopologies: readonly Subtopology[],

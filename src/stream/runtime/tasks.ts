@@ -34,7 +34,7 @@ interface TasksParts {
   readonly problems: ProblemCounts;
   /** How long an asynchronous step may take, in milliseconds. */
   readonly stepTimeoutMs: number;
-  /** Null without standby copies. */
+  /** The standby copies of this instance; null if standby replicas are disabled. */
   readonly standbys: Standbys | null;
   /** Called when a store could not be restored. */
   readonly onError: (error: unknown) => void;
@@ -44,7 +44,10 @@ interface NewTask {
   readonly subtopology: Subtopology;
   readonly partition: number;
   readonly inputs: readonly Input[];
-  /** The marks of its last commit; empty for a new task. */
+  /**
+   * The metadata of the task's last offset commit, which holds saved times such as its stream time. Empty for a new
+   * task.
+   */
   readonly marks: string;
 }
 
@@ -67,7 +70,7 @@ export class Tasks {
     return this.#restoring.has(task);
   }
 
-  /** The tasks that are restored and get records. */
+  /** Returns the tasks that are not restoring and can process records. */
   ready(): readonly RunningTask[] {
     return [...new Set(this.#byPlace.values())].filter((one) => !this.isRestoring(one));
   }
@@ -84,7 +87,8 @@ export class Tasks {
         this.#checkNew(subtopology, partition);
         const inputs = await this.#inputsOf(ofTask);
         for (const input of inputs) input.leaderEpoch = committed.get(keyOf(input))?.leaderEpoch ?? -1;
-        // Takes the first marks found. The offsets of all sources carry the same marks, but a new source has none.
+        // Uses the first non-empty commit metadata. All sources of a task commit the same metadata, but a newly added
+        // source has none.
         const marks = inputs.map((input) => committed.get(keyOf(input))?.metadata).find((text) => text);
         this.#start({ subtopology, partition, inputs, marks: marks ?? "" });
       }
@@ -92,7 +96,7 @@ export class Tasks {
     this.#tell();
   }
 
-  /** Throws when a running task gets another partition. */
+  /** Throws if a newly assigned partition belongs to a task that is already running. */
   #checkNew({ id, sources }: Subtopology, partition: number): void {
     if (sources.every((topic) => this.of({ topic, partition }) === undefined)) return;
     throw changedTask(`${id}_${partition}`, "one of its topics has more partitions now");
@@ -134,13 +138,15 @@ export class Tasks {
     return this.ready().filter(({ task }) => task.work.isStuck()).map(({ name }) => name);
   }
 
-  /** The longest wait for the program since the last commit. */
+  /**
+   * The longest time that the user's program has blocked any task since the last commit; null if there was no stall.
+   */
   get stall(): Stall | null {
     return this.ready().flatMap(({ stall }) => stall ?? []).sort((one, other) => other.ms - one.ms)[0] ??
       null;
   }
 
-  /** Ends the tasks with unfinished asynchronous steps. */
+  /** Ends each task that has an unfinished asynchronous step with an error. */
   interrupt(): void {
     for (const { task } of this.#byPlace.values()) task.interrupt();
   }
@@ -177,8 +183,8 @@ export class Tasks {
   }
 
   /**
-   * Looks up end offsets only if the task has several sources, because only such a task waits for a source that is
-   * behind.
+   * Creates the inputs of a task. Looks up end offsets only if the task has several sources, because only such a task
+   * waits for a source that is behind.
    */
   async #inputsOf(places: readonly TopicPartition[]): Promise<Input[]> {
     const { clusters, consumer } = this.#parts;

@@ -2,18 +2,20 @@
 
 import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 
-/** How many sets of property names are compared. */
+/**
+ * The maximum number of distinct sets of property names that are tracked to detect keys with different property orders.
+ */
 const MAX_SHAPES = 1_000;
 
-/** A key after a round trip through JSON. */
+/** Returns `key` as it would be after serializing it to JSON and parsing it again. */
 export function asJson(key: unknown): unknown {
   return isJson(key) ? key : JSON.parse(jsonOf(key));
 }
 
 export class KeyForm {
   /**
-   * Whether properties are sorted. An application that began without sorting never sorts, because its rows are
-   * partitioned by the keys as the program wrote them.
+   * Whether the properties of object keys are sorted by name. An application that started without sorting must never
+   * sort, because its existing rows are partitioned by the unsorted keys.
    */
   isSorted = true;
   /** Called once, when sorting is off and the properties of a key have appeared in two different orders. */
@@ -29,7 +31,10 @@ export class KeyForm {
     return this.isSorted ? sortedKey(key) : key;
   }
 
-  /** The form of a key that is written as JSON. */
+  /**
+   * Normalizes a key that is serialized as JSON. If sorting is off, also checks whether its property order differs from
+   * earlier keys.
+   */
   ofJson(key: unknown): unknown {
     if (this.isSorted || typeof key !== "object" || key === null) return this.of(key);
     this.#compare(key);

@@ -4,7 +4,9 @@ import { idOfBytes } from "../stores/rows/key_codec.ts";
 
 const MULTIPLIERS = [0x239b961b, 0xab0e9789, 0x38b34ae5, 0xa1e38b93] as const;
 const ROTATIONS = [15, 16, 17, 18] as const;
-/** How a word is mixed into each of the four lanes: a rotation, then the next lane and a constant are added. */
+/**
+ * The rotation of each of the four hash lanes. After the rotation, the next lane and a constant are added to the lane.
+ */
 const LANE_ROTATIONS = [19, 17, 15, 13] as const;
 const LANE_CONSTANTS = [0x561ccd1b, 0x0bcaa747, 0x96cd1c35, 0x32ac3b17] as const;
 
@@ -23,7 +25,7 @@ function finished(lane: number): number {
   return lane ^ (lane >>> 16);
 }
 
-/** Adds the other lanes to the first, and then the first to the others. */
+/** Adds lanes 1 to 3 to lane 0, then adds the new lane 0 to each of lanes 1 to 3. */
 function blend(lanes: Int32Array): void {
   lanes[0]! += lanes[1]! + lanes[2]! + lanes[3]!;
   for (let lane = 1; lane < 4; lane++) lanes[lane]! += lanes[0]!;

@@ -15,14 +15,14 @@ import { TaskError } from "../task/task_error.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice } from "./serde.ts";
 import { exactValueOf, jsonOf } from "./values.ts";
 
-/** The registry is not responding. After a while the instance continues from its last commit. */
+/** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
 export class RegistryOutage extends TaskError {
   override readonly name = "RegistryOutage";
 }
 
 /** The source of schemas for a program. Its methods reject with {@link RegistryOutage} when a retry may succeed. */
 export interface SchemaRegistry {
-  /** The schema that a record of a topic names; null when it is unknown. */
+  /** Looks up the schema that a record of `topic` refers to. Resolves with null if the schema is unknown. */
   find(name: SchemaName, topic: string): Promise<{ readonly parsed: Schema } | null>;
   /** The newest version of a subject; null where there is none. */
   newest(subject: string): Promise<{ readonly id: number; readonly parsed: Schema } | null>;
@@ -36,16 +36,22 @@ export interface ProgramSchemas {
 interface Place {
   readonly schemas: ProgramSchemas;
   readonly part: RecordPart;
-  /** Null for a sink whose records name their topics. */
+  /** The topic; null for a sink that chooses the topic per record. */
   readonly topic: string | null;
 }
 
-/** A serde for the keys or values of a topic: `serde` itself, unless it needs schemas. */
+/**
+ * Returns the serde for the keys or values of a topic. If `serde` uses schemas, returns a serde that is bound to the
+ * registry; otherwise returns `serde`.
+ */
 export function serdeAt(place: Place, serde: AnySerde): AnySerde {
   return serde.schema === undefined ? serde : schemaSerde(place, serde.schema);
 }
 
-/** A rejection by the registry, or an unusable schema, would fail all records alike. */
+/**
+ * Rethrows a registry error or an unusable schema as a `TaskError`. This ends the task, because every record would fail
+ * in the same way.
+ */
 function blameRegistry(error: unknown): never {
   throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
 }
@@ -65,7 +71,8 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
     const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      // If the topic is chosen per record, the record may have chosen a wrong topic, so only that record fails.
+      // A missing schema ends the task if the subject is fixed. If the topic is chosen per record, only this record
+      // fails, because it may have chosen a wrong topic.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',

@@ -8,14 +8,18 @@ import type { Header, SourceRecord } from "../records.ts";
 import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor, textOfBytes } from "./small_bytes.ts";
 import { exactValueOf, jsonOf, storedText, typeOf, valueOfStored } from "./values.ts";
 
-/** A serde never gets null, which is a missing key or a tombstone. */
+/** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
 export interface Serde<T> {
   serialize(value: T, topic: string): Uint8Array;
   /**
-   * Throws for bytes that this serde cannot have written. The bytes may be a view that is valid only during the call.
+   * Deserializes a key or value, and throws if the bytes are invalid. The bytes may be a view that is valid only during
+   * the call.
    */
   deserialize(bytes: Uint8Array, topic: string, headers?: readonly Header[]): T;
-  /** Resolves when the schema that the bytes need has been read; null when none is needed. */
+  /**
+   * Starts loading the schema that is needed to deserialize `bytes`. Returns a promise to wait for, or null if nothing
+   * needs loading.
+   */
   readonly beforeReading?: (
     bytes: Uint8Array,
     topic: string,
@@ -24,9 +28,9 @@ export interface Serde<T> {
   readonly beforeWriting?: ((topic: string) => Promise<void> | null) | undefined;
   /** The serde for stores and internal topics, if it differs from this one. */
   readonly inner?: Serde<T>;
-  /** Set where a schema of the registry writes the keys or values of topics. */
+  /** Set if the serde uses a schema from the registry. It selects the schema for writing. */
   readonly schema?: SchemaChoice;
-  /** The part of the key that chooses the partition, if it is not the whole key. */
+  /** Returns the bytes that determine the partition of `key`. Needed only if they differ from the serialized key. */
   partitionKey?(key: T, topic: string): Uint8Array;
 }
 
@@ -35,13 +39,16 @@ export interface Serde<T> {
  * schema.
  */
 export interface SchemaChoice {
-  /** The subject whose newest version at the program's start is used; `TOPIC-value` or `TOPIC-key` by default. */
+  /**
+   * The subject to write with; `TOPIC-value` or `TOPIC-key` by default. The program uses the version that is the latest
+   * when it starts.
+   */
   readonly subject?: string;
-  /** The name of a Protobuf message that is not the first one of its schema. */
+  /** The name of the Protobuf message to write. By default, the first message of the schema. */
   readonly message?: string;
 }
 
-/** The types that the names of serdes stand for. */
+/** Maps the name of each built-in serde to its TypeScript type. */
 export interface NamedTypes {
   readonly json: unknown;
   /** JSON whose integers from 2^53 on are read as `bigint`. */
@@ -62,11 +69,11 @@ export type SerdeName = keyof NamedTypes;
 // deno-lint-ignore no-explicit-any -- A serde both takes and gives its type.
 export type AnySerde = Serde<any>;
 
-/** The names of the serdes for a type. All names are allowed while the compiler has not inferred the type yet. */
+/** The names of the built-in serdes that fit the type `T`. All names are allowed if `T` is not known. */
 type NameFor<T> = unknown extends T ? SerdeName
   : "json" | { [Name in SerdeName]: NonNullable<T> extends NamedTypes[Name] ? Name : never }[SerdeName];
 
-/** A serde of T, or the name of one. JSON can be any type that the program declares. */
+/** A serde for `T`, or the name of a built-in serde. "json" is allowed for any `T`. */
 export type SerdeOf<T> = Serde<T> | Serde<NonNullable<T>> | NameFor<T>;
 
 /** How many characters of a value an error message quotes. */
@@ -93,7 +100,10 @@ function numberSerde(
   };
 }
 
-/** Types are not checked at run time: JSON may hold a different type than the program declares. */
+/**
+ * Returns `value`, or throws if `fits` is false. This run-time check is needed because parsed JSON may have a different
+ * type than the program declares.
+ */
 function wanted<T>(value: T, type: string, fits: boolean): T {
   if (fits) return value;
   const text = String(value);
@@ -102,11 +112,11 @@ function wanted<T>(value: T, type: string, fits: boolean): T {
   );
 }
 
-/** Also detects bytes of another realm, as in Jest. */
+/** Whether `value` is a Uint8Array, even one from another JavaScript realm, as in Jest. */
 export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && typeOf(value) === "Uint8Array";
 
-/** Most keys are text with nothing to escape, which needs no parser. */
+/** The JSON serde. It has a fast path for strings without escapes, because most keys are such strings. */
 export const jsonSerde: Serde<unknown> = {
   serialize: (value) =>
     (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(jsonOf(value)),
@@ -134,8 +144,8 @@ export const textSerde: Serde<string> = {
 };
 
 /**
- * The serde for values that a program derives from text. It writes text unchanged and all other types as JSON. The
- * bytes do not show which form was used, so stores and internal topics use JSON for both.
+ * The default serde for values that a program derives from text. It writes strings and bytes unchanged, and other types
+ * as JSON. That is ambiguous when read back, so stores and internal topics always use JSON instead.
  */
 export const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
@@ -186,7 +196,7 @@ const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
   schema: schema(),
 };
 
-/** The serde that an option names. */
+/** Returns the serde for an option that is a serde object or the name of a built-in serde. */
 export function serdeOf(option: AnySerde | SerdeName): AnySerde {
   if (typeof option !== "string") {
     if (typeof option?.serialize === "function" || typeof option?.deserialize === "function") return option;
@@ -200,15 +210,15 @@ export function serdeOf(option: AnySerde | SerdeName): AnySerde {
   return named[option];
 }
 
-/** The serde for the values of stores and internal topics. */
+/** Returns the variant of `serde` that writes values to stores and internal topics. */
 export function innerOf(serde: AnySerde): AnySerde {
   const inner = serde.inner ?? serde;
   return inner === jsonSerde ? storedSerde : inner;
 }
 
 /**
- * The serde for the keys of internal topics. It keeps a key in the same partition as in other topics, so that the
- * topics can be joined.
+ * Returns the variant of `serde` that writes keys to internal topics. A key gets the same partition as in external
+ * topics, so that the topics can be joined.
  */
 export function innerKeyOf(serde: AnySerde): AnySerde {
   if (serde === jsonSerde) return storedSerde;
@@ -226,7 +236,9 @@ export function isOfJson(serde: AnySerde): boolean {
   return serde.serialize === storedSerde.serialize;
 }
 
-/** A key in the form in which `serde` should write it to a store or a repartition topic. */
+/**
+ * Normalizes an object key, for example its property order, before `serde` writes it to a store or repartition topic.
+ */
 export function keyInForm(form: KeyForm, serde: AnySerde, key: unknown): unknown {
   if (typeof key !== "object") return key;
   return isOfJson(serde) ? form.ofJson(key) : form.of(key);
@@ -238,7 +250,10 @@ export interface Serdes {
   readonly valueSerde: AnySerde;
 }
 
-/** Resolves when the serdes have the schemas that a record needs; null when they need none. */
+/**
+ * Starts loading a schema that is needed to deserialize a record. Returns a promise to wait for, or null if no schema
+ * is missing.
+ */
 export function missingFor(
   { keySerde, valueSerde }: Serdes,
   topic: string,

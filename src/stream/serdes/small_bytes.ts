@@ -11,7 +11,7 @@ const LARGEST_BYTES = 1024;
 let shared = new Uint8Array(0);
 let usedBytes = 0;
 
-/** Makes room for `length` bytes, all of them 0. */
+/** Allocates a zero-filled array of `length` bytes. */
 export function roomFor(length: number): Uint8Array<ArrayBuffer> {
   if (length > LARGEST_BYTES) return new Uint8Array(length);
   if (usedBytes + length > shared.length) {
@@ -62,7 +62,7 @@ export function isTextInQuotes(bytes: Uint8Array): boolean {
 }
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-/** Shorter text is faster to decode without the decoder. */
+/** The minimum length at which `TextDecoder` is used. `decodeUtf8` is faster for shorter text. */
 const DECODED_BYTES = 12;
 
 /**

@@ -17,7 +17,7 @@ import { refusePromise } from "../promises.ts";
 /** The prefix of the text of a typed value. No JSON begins with it. */
 const TYPED = "~";
 const MAX_DEPTH = 1_000;
-/** Types whose bytes are not fields, so that JSON would write `{}`. */
+/** The binary types that are rejected, because `JSON.stringify` would write `{}` and lose their bytes. */
 const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "Blob", "File"]);
 
 type Fields = Record<string, unknown>;
@@ -60,7 +60,10 @@ const base64Of = (bytes: object) => Buffer.from(bytes as Uint8Array).toString("b
 const mapFields = (fields: object, map: (field: unknown) => unknown): Fields =>
   Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, map(field)]));
 
-/** The value as JSON in which each array begins with the name of a type. */
+/**
+ * Converts a value to JSON with type tags. Each array and each non-JSON value becomes an array that begins with the
+ * name of its type.
+ */
 function typed(value: unknown, depth: number): unknown {
   if (value === undefined) return ["undefined"];
   if (typeof value === "bigint") return ["bigint", String(value)];
@@ -95,7 +98,10 @@ function untyped(json: unknown): unknown {
   return type === "Set" ? new Set(elements) : type === "Map" ? new Map(elements) : elements;
 }
 
-/** The text from which {@link valueOfStored} makes an equal value: JSON, where that is enough. */
+/**
+ * Serializes a value so that {@link valueOfStored} can restore it. Uses plain JSON if that loses nothing, and JSON with
+ * type tags otherwise.
+ */
 export function storedText(value: unknown): string {
   return isJson(value) ? JSON.stringify(value) : TYPED + JSON.stringify(typed(value, 0));
 }
@@ -104,7 +110,7 @@ export function valueOfStored(text: string): unknown {
   return text.startsWith(TYPED) ? untyped(JSON.parse(text.slice(TYPED.length))) : JSON.parse(text);
 }
 
-/** Parses JSON. An integer that no number can hold is a bigint. */
+/** Parses JSON, and returns integers outside the safe range of a number as `bigint`. */
 export function exactValueOf(text: string): unknown {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
   const exact = (value: unknown): unknown => {
@@ -124,7 +130,10 @@ export function exactValueOf(text: string): unknown {
   return exact(parseExact(text));
 }
 
-/** Returns undefined for values that JSON omits from objects. */
+/**
+ * Converts a value to the closest JSON text. Returns undefined for values that JSON omits from objects, such as
+ * functions.
+ */
 function nearestJson(value: unknown, depth: number): string | undefined {
   if (typeof value === "bigint") return String(value);
   if (typeof value === "number" && !Number.isFinite(value)) {
@@ -154,8 +163,8 @@ function nearestJson(value: unknown, depth: number): string | undefined {
 }
 
 /**
- * The JSON for a sink: a set is an array, a map an object, and bytes are Base64. Throws for values that JSON cannot
- * represent.
+ * Serializes a value as JSON for a sink topic. A set becomes an array, a map an object, and bytes Base64. Throws for
+ * values that JSON cannot represent.
  */
 export function jsonOf(value: unknown): string {
   const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0);

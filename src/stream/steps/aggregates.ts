@@ -1,4 +1,4 @@
-/** Steps that keep one value for all records of a key. */
+/** The steps of aggregations, which combine all records of a key into one value. */
 
 import { UsageError } from "../../core/errors.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -28,13 +28,19 @@ export function firstOf<A>(initial: A | undefined): (() => A) | null {
   return typeof initial === "object" ? () => structuredClone(initial) : () => initial;
 }
 
-/** Rejects a plain value: `reduce` takes one, but `aggregate` expects a function. */
+/**
+ * Checks that the initializer of `aggregate` is a function. Users may pass a plain value by mistake, because `reduce`
+ * takes one.
+ */
 export function checkedInitializer<A>(initializer: () => A): () => A {
   if (typeof initializer === "function") return initializer;
   throw new UsageError("aggregate: expected a function that returns the initial value, such as () => 0");
 }
 
-/** The result of an aggregator, subtractor or merger. Undefined most likely comes from a missing `return`. */
+/**
+ * Returns the result of an aggregator, subtractor or merger. If it is undefined, warns and returns null, because the
+ * function most likely lacks a `return`.
+ */
 export function checkedAggregate(task: TaskParts, result: unknown): unknown {
   if (result === undefined) task.warn(NO_AGGREGATE);
   return result ?? null;
@@ -95,7 +101,10 @@ export function isSameKey(one: unknown, other: unknown, serde: AnySerde): boolea
   return typeof one === "object" && isSameList(serde.serialize(one, ""), serde.serialize(other, ""));
 }
 
-/** Maps each row of a table to the row of another table that it belongs to. */
+/**
+ * Creates the step for a table's `groupBy`: maps each changed row to a new key and value. If the new key changes, it
+ * emits a removal for the old key and an addition for the new key.
+ */
 export const regrouping = (
   select: (value: unknown, key: unknown) => readonly [unknown, unknown],
   keySerde: AnySerde,

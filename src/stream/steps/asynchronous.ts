@@ -1,6 +1,6 @@
 /**
- * Steps that wait for something, such as a service. Several records wait at a time, and continue in their order of
- * arrival.
+ * The options of asynchronous steps, such as calls to a service. Several records are in progress at a time, and their
+ * results are passed on in arrival order.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -11,7 +11,7 @@ import { type Header, ownedRecord, type SourceRecord } from "../records.ts";
 import { checkedPair } from "./pairs.ts";
 
 export interface AsyncOptions {
-  /** How many records may wait at a time; 16 by default. */
+  /** The maximum number of calls in progress at a time; 16 by default. */
   readonly concurrency?: number;
   /** How long a call may take before its record fails. The default and maximum is 3/4 of the transaction timeout. */
   readonly timeout?: Duration;

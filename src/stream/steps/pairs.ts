@@ -1,4 +1,4 @@
-/** The keys and values that functions of a program return together. */
+/** A key and a value, as returned by a user function such as that of `map`. */
 
 import { UsageError } from "../../core/errors.ts";
 import { settled } from "../promises.ts";
@@ -6,7 +6,8 @@ import { settled } from "../promises.ts";
 export type Pair = readonly [key: unknown, value: unknown];
 
 /**
- * Rejects objects such as the `KeyValue` of Kafka Streams, because they would become records without a key and a value.
+ * Checks that a user function returned a `[key, value]` array. An object such as Kafka Streams' `KeyValue` is rejected,
+ * because it would become a record without key and value.
  */
 export function checkedPair(made: unknown, operator: string): Pair {
   if (Array.isArray(made)) return made as unknown as Pair;

@@ -46,7 +46,7 @@ function windowStateStore(
   };
 }
 
-/** A store as a processor sees it: its changes have the timestamp of the current record. */
+/** Wraps a store in the API that processors use. Writes get the timestamp of the current record. */
 function stateStore(rows: ReturnType<TableStore["open"]>, time: () => number): AnyStateStore {
   const common: VersionedStateStore<unknown, unknown> = {
     get: (key, asOfMs) => rows.get(key, asOfMs)?.value ?? null,
@@ -155,7 +155,10 @@ export const stepOfProcessor = (
   };
 };
 
-/** Opens the code that computes values from the changes of a table. */
+/**
+ * Adapts the function of `transformValues`, so that each task can create its own instance and apply it to the changes
+ * of a table.
+ */
 export const transforming = (
   transformer: ValueTransformer<unknown, unknown, unknown, never>,
   stores: DeclaredStores,

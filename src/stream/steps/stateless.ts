@@ -8,7 +8,7 @@ import { checkedPair } from "./pairs.ts";
 // deno-lint-ignore no-explicit-any -- The types are those of the stream that the step is for.
 type Code<R> = (value: any, key: any) => R;
 
-/** Records for which `predicate` returns `wanted`. */
+/** Creates a filter step that passes on the records for which `predicate` returns `wanted`. */
 export const filtering = (predicate: Code<boolean>, wanted: boolean): MakeStep => (_, next) =>
   wanted
     ? (key, value, timestamp, headers) => {
@@ -81,7 +81,7 @@ export const splitting = (predicates: readonly (Code<boolean> | null)[]): MakeSt
   }
 };
 
-/** A place in the graph that does nothing. */
+/** A step that passes each record on unchanged. */
 export const passing: MakeStep = (_, next) => next;
 
 /** Drops the records that have no key. */

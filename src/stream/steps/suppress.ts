@@ -10,7 +10,7 @@ import { StateMemoryError } from "../stores/rows/memory.ts";
 
 /** How long changes are held back, and what happens when there are too many of them. */
 export interface Suppressed {
-  /** Until the window of a key is closed, or for a time. */
+  /** Whether a change is held until its window closes, or until a time limit passes. */
   readonly until: "windowCloses" | "timeLimit";
   readonly ms: number;
   readonly maxRecords: number;
@@ -61,7 +61,7 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
   });
 };
 
-/** The table as later steps have seen it: rows without the changes that are held back. */
+/** Returns a view of the table as downstream steps have seen it, without the changes that are still suppressed. */
 export const suppressedView = ({ store }: SuppressState, of: View): View => ({
   stores: [store, ...of.stores],
   open: (task) => {

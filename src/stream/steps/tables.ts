@@ -15,13 +15,16 @@ type Versions = VersionedStore<unknown, unknown>;
 
 export type TableStore = StoreSpec<KeyValueStore<unknown, unknown> | Versions>;
 
-/** A value that may be set later, while the rest of the program is declared. */
+/**
+ * The settings of a table's step. They are mutable, because operators that are declared later may need a store or the
+ * previous values.
+ */
 export interface TableState {
   store: TableStore | null;
   sendsPrevious: boolean;
 }
 
-/** The rows of a store. */
+/** Returns a view that looks up table rows in `store`. */
 export const storeView = (store: TableStore): View => ({
   stores: [store],
   open: (task) => {
@@ -41,7 +44,10 @@ export const keeping = (state: TableState): MakeStep => (task, next) => {
   };
 };
 
-/** Also keeps the history of the table. Changes that are too late for the history are ignored. */
+/**
+ * Turns the records of a stream into changes of a versioned table. A record that is older than the table's history is
+ * reported as late and dropped.
+ */
 export const keepingVersions = (state: TableState): MakeStep => (task, next) => {
   const rows = task.store(state.store!) as Versions;
   return (key, value, timestamp, headers) => {
@@ -56,19 +62,19 @@ export const keepingVersions = (state: TableState): MakeStep => (task, next) => 
 const changeOf = (next: unknown, previous: unknown, isLate: boolean): Change<unknown> =>
   isLate ? { next, previous, isLate } : { next, previous };
 
-/** Derives a new value from a value, or returns null. */
+/** A function that computes a new row value from a value. Null means that there is no row. */
 export type Derive = (value: unknown, key: unknown, timestamp: number, headers: readonly Header[]) => unknown;
 
 export interface Derivation {
-  /** Called once for each task and view. */
+  /** Creates the `Derive` function. Called once for each task and each view. */
   readonly open: (task: TaskParts) => Derive;
-  /** Whether to drop changes of rows that neither were nor are in the table. */
+  /** Whether the derivation is a filter. A filter drops a change if both the old and the new row are filtered out. */
   readonly isFilter: boolean;
 }
 
 /**
- * Passes on the row that the program derives. If the program throws, the row is removed, so that later steps do not
- * keep the old row. The error then counts as a failure of the record.
+ * Calls `pass` with the row that `make` computes. If `make` throws, passes null so that later steps remove the old row,
+ * and then rethrows so that the record fails.
  */
 export function passMade<T>(make: () => T | null, pass: (made: T | null) => void): void {
   let made: T | null = null;
@@ -79,7 +85,10 @@ export function passMade<T>(make: () => T | null, pass: (made: T | null) => void
   }
 }
 
-/** Derives the previous row again. Returns null if the program throws, because it then also threw the first time. */
+/**
+ * Recomputes the previous value of a row with `make`. Returns null if `make` throws, because it must have thrown the
+ * first time too, which removed the row.
+ */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
     return make();
@@ -88,7 +97,7 @@ export function madeBefore<T>(make: () => T | null): T | null {
   }
 }
 
-/** A derivation by a function that is called for rows that exist. */
+/** Wraps `derive` so that it is called only for existing rows. A null value stays null. */
 export const ofRows = (derive: (value: unknown, key: unknown) => unknown): Derivation["open"] =>
 () =>
 (
@@ -110,14 +119,15 @@ export const deriving = (state: TableState, { open, isFilter }: Derivation): Mak
         : rows.get(key)?.value ?? null;
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
-      // A store at this step has no history, so the last change wins, even if it is late.
+      // Keeps the "late" flag only if this step has no store. Its store has no history, so even a late change becomes
+      // the current value there.
       const isLate = rows === null && change.isLate === true;
       next(key, changeOf(value, previous, isLate), timestamp, headers);
     });
   });
 };
 
-/** The rows of a table without a store, derived from the table before it. */
+/** Returns a view of a table that has no store. It computes each row on demand from the upstream view `of`. */
 export const derivedView = (of: View, { open }: Derivation, stores: View["stores"] = []): View => ({
   stores: [...of.stores, ...stores],
   open: (task) => {

@@ -11,7 +11,10 @@ import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../serdes/values.ts";
 import { whenReady } from "./when_ready.ts";
 
-/** Rejects an invalid name here, where the record is still known; the cluster would reject it later. */
+/**
+ * Validates a topic name, and throws if it is invalid. The cluster would reject it only later, when the error can no
+ * longer be traced to its record.
+ */
 export function checkedTopic(name: string): string {
   const problem = typeof name === "string" ? topicNameProblem(name) : `invalid topic name ${name}`;
   if (problem !== null) throw new UsageError(problem);
@@ -19,7 +22,7 @@ export function checkedTopic(name: string): string {
 }
 
 export interface ReadingOptions extends Serdes {
-  /** Returns the time of a record in place of its timestamp. */
+  /** Extracts the event time of a record, which replaces the record's own timestamp. */
   readonly timestampOf?: ((value: unknown, key: unknown, timestamp: number) => number | Date) | undefined;
 }
 
@@ -31,7 +34,9 @@ function checkedTime(time: unknown): number {
   );
 }
 
-/** Reads a key or value of the current record, and warns when the serde loses a part of it. */
+/**
+ * Returns a function that deserializes a key or value, and warns if the serde loses information, such as by rounding.
+ */
 function readerOf(task: TaskParts, serde: AnySerde) {
   const lossOf = lossCheckOf(serde);
   return (bytes: Uint8Array, headers: readonly Header[]): unknown => {
@@ -75,7 +80,7 @@ export interface WritingOptions extends Serdes {
   /** Whether the key and the value are unchanged from the source record, so that its bytes can be copied. */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
-  /** Returns the partition of a record; by default the key determines it. */
+  /** Returns an explicit partition for a record. If it is absent, the key determines the partition. */
   readonly partitionOf?: (value: unknown) => number;
   /** The program's partitioner, which also gets the number of partitions. */
   readonly partitioner?: Partitioner | undefined;
@@ -97,7 +102,8 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  // Drops the schema headers of changed parts, because they describe how the source's bytes were serialized.
+  // The schema headers to drop. If the key or value has changed, its schema header still describes the source record's
+  // bytes and would be wrong.
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;

@@ -1,4 +1,4 @@
-/** Steps that need something before they can take a record, such as the schema that it was written with. */
+/** A record that is queued until something that its step needs has been loaded, such as its schema. */
 
 import { Deque } from "../../core/collections/deque.ts";
 import type { Step } from "../graph/node.ts";
@@ -12,8 +12,9 @@ interface Held {
 }
 
 /**
- * Calls `step` once `before` returns null for the record, which means that nothing is missing. Until then, the host
- * sends the task no more records, and the records that the task already has are queued.
+ * Wraps `step` so that a record waits until its prerequisites, such as schemas, are loaded. `before` returns a promise
+ * while something is missing, and null when the record is ready. During the wait, the task receives no new records and
+ * queues those in progress.
  */
 export function whenReady(
   task: TaskParts,
@@ -47,7 +48,8 @@ export function whenReady(
     const missing = held.size > 0 ? null : before(key, value, timestamp, headers);
     if (held.size === 0 && missing === null) return step(key, value, timestamp, headers);
     const source = ownedRecord(task.source);
-    // Bytes of the source are valid during the call only.
+    // Replaces the source record's key and value bytes with copies, because the originals are valid only during the
+    // call.
     const owned = (one: unknown) =>
       one === null
         ? null

@@ -13,7 +13,10 @@ export interface KeyValueOptions {
   readonly source?: StoreSpec["source"];
 }
 
-/** How many scans are tracked at a time: a program may leave a scan unfinished. */
+/**
+ * The maximum number of scans that are tracked at a time. The limit is needed because a program may never finish a
+ * scan.
+ */
 const MAX_SCANS = 8;
 
 export class KeyValueStore<K, V> implements Store {
@@ -35,7 +38,7 @@ export class KeyValueStore<K, V> implements Store {
     return this.#values.timed(this.#rows.get(this.keys.idOf(key)));
   }
 
-  /** Null removes the key. */
+  /** Sets the value of `key`. A null value removes the key. */
   put(key: K, value: V | null, timestamp: number): void {
     const id = this.keys.idOf(key);
     const held = this.#values.heldOf(value);
@@ -50,7 +53,7 @@ export class KeyValueStore<K, V> implements Store {
     this.#rows.set(this.keys.restoredId(key), this.#values.restored(value), timestamp);
   }
 
-  /** As {@link restore} for a record of the table's topic that the changelog lacks. */
+  /** Loads a record from the table's source topic. Unlike {@link restore}, it also writes the row to the changelog. */
   takeOver(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     this.#rows.put(this.keys.restoredId(key), this.#values.restored(value), timestamp);
   }

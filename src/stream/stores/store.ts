@@ -10,13 +10,13 @@ import type { Rows } from "./rows/rows.ts";
 export interface StoreParts {
   /** Creates rows for the store. `keyOf` returns the changelog key of a row, if that key differs from the row's id. */
   rows(keyOf?: (id: string) => Uint8Array): Rows;
-  /** Returns the object that holds the store's numeric state, which is saved with its rows. */
+  /** Returns the store's mutable counters, which are saved together with its rows. `first` has their initial values. */
   totals<T extends Record<string, number>>(first: T): T;
   /** Writes a record to the changelog at once. */
   changed(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
   /** Throws when a row is too large for the changelog. */
   checkSize(id: string, held: Held | null): void;
-  /** Rows must not expire as if the time were later than this. */
+  /** Returns the limit on stream time. A store must not use a later time to expire rows. */
   timeLimitMs(): number;
   readonly keyForm: KeyForm;
 }
@@ -35,7 +35,7 @@ export interface StoreSpec<S extends Store = Store> {
   readonly layout: string;
   /** Set if stream time determines which rows the store keeps. */
   readonly isTimed?: true;
-  /** The minimum time that the changelog must keep a record; null for ever. */
+  /** The minimum time that the changelog must keep a record, in milliseconds. Null means forever. */
   readonly retentionMs: number | null;
   /** How long the changelog must keep earlier values of a key, too. */
   readonly historyMs?: number;

@@ -9,13 +9,15 @@ import type { Subscriber } from "./subscription_store.ts";
 export interface Subscription extends Subscriber {
   /** The key of the left row. */
   readonly key: unknown;
-  /** Whether the left row starts or stops referencing the right row. */
+  /** True if the left row subscribes to the right row; false if it unsubscribes. */
   readonly isMade: boolean;
   /** Whether a response is needed even when there is no right row, because an earlier join result must be removed. */
   readonly needsAnswer: boolean;
 }
 
-/** The value of the referenced row; null when there is none. */
+/**
+ * The response to a subscription. `value` is the value of the referenced right row, or null if that row does not exist.
+ */
 export interface Answer extends Subscriber {
   readonly value: unknown;
 }
@@ -31,7 +33,7 @@ function readSubscriber(reader: ByteReader): Subscriber {
   return { partition: reader.readInt32(), hash: idOfBytes(reader.readBytes()) };
 }
 
-/** `keySerde` writes the keys on the left. */
+/** Returns the serde for subscriptions. `keySerde` serializes the keys of the left table. */
 export function subscriptionSerde(keySerde: AnySerde): Serde<Subscription> {
   return {
     serialize(subscription, topic) {
@@ -53,7 +55,7 @@ export function subscriptionSerde(keySerde: AnySerde): Serde<Subscription> {
   };
 }
 
-/** `valueSerde` writes the values on the right. */
+/** Returns the serde for subscription responses. `valueSerde` serializes the values of the right table. */
 export function answerSerde(valueSerde: AnySerde): Serde<Answer> {
   return {
     serialize(answer, topic) {

@@ -9,7 +9,7 @@ import { PREFIX_LENGTH, prefixOf } from "./rows/ordered_ids.ts";
 import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
-/** A row that looks up another one. */
+/** A left row of a foreign-key join that has subscribed to a right row. */
 export interface Subscriber {
   /** The partition of the task that has the row. */
   readonly partition: number;
@@ -19,7 +19,7 @@ export interface Subscriber {
 
 export interface SubscriptionOptions {
   readonly name: string;
-  /** Writes the keys that are looked up. */
+  /** Serializes the foreign keys, which are the keys of the referenced table. */
   readonly foreignKeySerde: AnySerde;
   /** Serializes the keys of the subscribing rows. */
   readonly keySerde: AnySerde;
@@ -28,17 +28,17 @@ export interface SubscriptionOptions {
 export class SubscriptionStore implements Store {
   readonly #foreignKeys: KeyCodec<unknown>;
   readonly #keys: KeyCodec<unknown>;
-  /** By foreign key and key. */
+  /** The subscriptions, sorted by foreign key and then by the subscriber's key. */
   readonly #rows: Rows;
 
   constructor({ name, foreignKeySerde, keySerde }: SubscriptionOptions, parts: StoreParts) {
     this.#foreignKeys = new KeyCodec(foreignKeySerde, name, parts.keyForm);
     this.#keys = new KeyCodec(keySerde, name, parts.keyForm);
-    // In the changelog, the length of the foreign key comes last.
+    // Builds the changelog key by moving the foreign key's length from the start of the row id to the end.
     this.#rows = parts.rows((id) => bytesOfId(id.slice(PREFIX_LENGTH) + id.slice(0, PREFIX_LENGTH)));
   }
 
-  /** The rows that look up a key, in the order of the bytes of their keys. */
+  /** Yields the rows that subscribe to `foreignKey`, sorted by the bytes of their keys. */
   *of(foreignKey: unknown): Generator<[unknown, Subscriber]> {
     const prefix = prefixOf(this.#foreignKeys.idOf(foreignKey));
     for (const [id, { held }] of this.#rows.range(prefix, null)) {

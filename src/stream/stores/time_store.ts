@@ -24,7 +24,7 @@ export interface TimeStoreOptions {
   readonly layout: string;
   readonly keySerde: AnySerde;
   readonly valueSerde: AnySerde;
-  /** Null keeps rows until they are removed. */
+  /** How long rows are kept, in milliseconds of stream time. Null keeps them until they are removed explicitly. */
   readonly retentionMs: number | null;
   /** How many bytes of a changelog's key hold {@link TimeRow.second}: 4 for windows and joins, 8 for sessions. */
   readonly secondBytes: 4 | 8;
@@ -34,7 +34,10 @@ export interface TimeStoreOptions {
 
 export interface TimeRow<V> {
   readonly time: number;
-  /** For a session, its start. For records with the same time, a number that distinguishes them. For windows, 0. */
+  /**
+   * The secondary sort number of the row. It is the start time for a session, a sequence number for records with the
+   * same time, and 0 for a window.
+   */
   readonly second: number;
   readonly value: V;
   readonly timestamp: number;
@@ -42,7 +45,7 @@ export interface TimeRow<V> {
 
 /** The overhead of a row in {@link TimeStore.usedBytes}, besides its key and value. */
 const ROW_BYTES = 400;
-/** The length of the time and the second number in an id. */
+/** The combined length of the two encoded numbers in a row id, `time` and `second`. */
 const TIMES_LENGTH = 2 * NUMBER_LENGTH;
 
 export class TimeStore<K, V> implements Store {
@@ -50,11 +53,14 @@ export class TimeStore<K, V> implements Store {
   readonly #options: TimeStoreOptions;
   readonly #values: ValueCodec<V>;
   readonly #parts: StoreParts;
-  /** The rows by key, time and second. */
+  /** The rows, sorted by key, then by `time`, then by `second`. */
   readonly #rows: Rows;
-  /** An index with an empty row for each row, ordered by time, second and key. */
+  /** A time index of the rows, sorted by `time`, then by `second`, then by key. Its entries have no values. */
   readonly #times: Rows;
-  /** `observedMs` is the largest time of a row so far. No row is before `firstMs`. */
+  /**
+   * The saved counters of the store. `observedMs` is the largest row time seen so far, and `firstMs` is a lower bound
+   * for all row times.
+   */
   readonly #totals: { observedMs: number; firstMs: number; count: number; bytes: number };
 
   constructor(options: TimeStoreOptions, parts: StoreParts) {
@@ -71,7 +77,7 @@ export class TimeStore<K, V> implements Store {
     return this.#totals.count;
   }
 
-  /** About how much memory the rows would take. */
+  /** The estimated size of all rows if they were held in memory, in bytes. */
   get usedBytes(): number {
     return this.#totals.bytes;
   }
@@ -82,12 +88,12 @@ export class TimeStore<K, V> implements Store {
     return secondBytes === 8 ? { start: second, end: time } : { start: time, end: time + windowMs };
   }
 
-  /** The rows of a key from one time to another, both included, the oldest first. */
+  /** Returns the rows of `key` with a time from `from` to `to`, both inclusive, oldest first. */
   fetch(key: K, from: number, to: number): TimeRow<V>[] {
     return [...this.scan(key, from, to)];
   }
 
-  /** As {@link fetch}, for callers that may not need all rows. */
+  /** Like {@link fetch}, but yields the rows lazily, for callers that may stop early. */
   *scan(key: K, from: number, to: number): Generator<TimeRow<V>> {
     if (to < 0) return;
     const prefix = prefixOf(this.keys.idOf(key));
@@ -103,7 +109,10 @@ export class TimeStore<K, V> implements Store {
     return cell === null ? null : this.#read(cell, time, second);
   }
 
-  /** The rows of all keys from one time to another, both included, by time, `second` and key. */
+  /**
+   * Yields the rows of all keys with a time from `from` to `to`, both inclusive. They are sorted by time, `second` and
+   * key.
+   */
   *between(from: number, to: number): Generator<[K, TimeRow<V>]> {
     for (const [keyId, time, second] of this.#places(Math.max(from, this.#firstHeld), to)) {
       yield [
@@ -113,7 +122,7 @@ export class TimeStore<K, V> implements Store {
     }
   }
 
-  /** Null removes the row. Returns false when the row is too old for the store. */
+  /** Sets a row, or removes it if `value` is null. Returns false if the row is too old for the store. */
   put(key: K, row: { time: number; second?: number; value: V | null; timestamp: number }): boolean {
     const { time, second = 0, value, timestamp } = row;
     this.#advance(time);
@@ -130,7 +139,8 @@ export class TimeStore<K, V> implements Store {
   append(key: K, time: number, value: V): boolean {
     const keyId = this.keys.idOf(key);
     const isTaken = (second: number) => this.#rows.get(this.#idOf(keyId, time, second)) !== null;
-    // The rows are numbered from 0 without gaps, so a binary search finds the first free number.
+    // Finds the first free sequence number with a binary search. This works because rows with the same key and time are
+    // numbered from 0 without gaps.
     let [taken, free] = [-1, 0];
     while (isTaken(free)) [taken, free] = [free, 2 * free + 1];
     while (free - taken > 1) {
@@ -166,8 +176,8 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The earliest time whose rows are still held. Kafka Streams drops sessions in bulk. A session that it has not
-   * dropped yet is still passed on when it closes, although it accepts no more records.
+   * The earliest time for which rows are still stored. Expired sessions are dropped in large time steps, as in Kafka
+   * Streams. Until then, such a session accepts no records but is still emitted when it closes.
    */
   get #firstHeld(): number {
     const { retentionMs, secondBytes } = this.#options;
@@ -199,7 +209,10 @@ export class TimeStore<K, V> implements Store {
     if (isEmpty && isFromFirst) this.#findFirst();
   }
 
-  /** Finds the earliest time. Most records have nothing to close or remove, and this value lets them skip the scan. */
+  /**
+   * Updates `firstMs` to the time of the earliest row. With this value, most records can skip the scan for rows to
+   * close or remove.
+   */
   #findFirst(): void {
     const [first] = this.#times.range(idOfNumber(this.#totals.firstMs), null);
     this.#totals.firstMs = first === undefined ? Number.MAX_SAFE_INTEGER : numberIn(first[0], 0);
@@ -236,7 +249,7 @@ export class TimeStore<K, V> implements Store {
     this.#times.set(id.slice(at) + id.slice(PREFIX_LENGTH, at), held === null ? null : "", 0);
   }
 
-  /** Removes the rows that are too old. */
+  /** Advances the store's observed time to `time`, and removes the rows that have expired. */
   #advance(time: number): void {
     const totals = this.#totals;
     if (time <= totals.observedMs) return;

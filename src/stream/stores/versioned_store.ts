@@ -11,7 +11,7 @@ import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 export interface VersionedOptions extends Omit<KeyValueOptions, "source"> {
-  /** How far back the history reaches from the latest time of all rows. */
+  /** How long earlier values are kept, in milliseconds before the latest timestamp in the store. */
   readonly historyMs: number;
 }
 
@@ -30,10 +30,13 @@ interface Version {
   readonly held: Held | null;
 }
 
-/** The cell timestamp that marks a version without a value. The real time of each version is in its id. */
+/**
+ * A special cell timestamp that marks a version as a removal. The cell's timestamp field is free for this, because the
+ * version's real time is in its id.
+ */
 const REMOVAL = -1;
 
-/** The newest version of a key sorts first. */
+/** Encodes a timestamp in reverse order, so that the newest version of a key sorts first. */
 const ageOf = (timestamp: number) => idOfNumber(Number.MAX_SAFE_INTEGER - timestamp);
 
 export class VersionedStore<K, V> implements Store {
@@ -41,10 +44,11 @@ export class VersionedStore<K, V> implements Store {
   readonly #historyMs: number;
   readonly #values: ValueCodec<V>;
   readonly #parts: StoreParts;
-  /** By key and age. */
+  /** All versions, sorted by key and then from newest to oldest. */
   readonly #versions: Rows;
   /**
-   * An empty row for each version, by time and key. When a version leaves the history, earlier versions can be removed.
+   * A time index of the versions, sorted by time and key. It finds the keys whose old versions can be removed as time
+   * advances.
    */
   readonly #times: Rows;
   readonly #totals: { observedMs: number };
@@ -63,7 +67,7 @@ export class VersionedStore<K, V> implements Store {
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
     let [version] = this.#until(keyId, Infinity);
-    // The last value never expires.
+    // Checks the history limit only if an older version is needed, because the latest value of a key never expires.
     if (version !== undefined && version.timestamp > asOfMs) {
       if (asOfMs < Math.max(0, this.#earliestMs)) return null;
       [version] = this.#until(keyId, asOfMs);
@@ -72,7 +76,7 @@ export class VersionedStore<K, V> implements Store {
     return { value: this.#values.valueOf(version.held), timestamp: version.timestamp };
   }
 
-  /** Sets the value of a key from a time on; null removes the row. */
+  /** Adds a version of `key` that is valid from `timestamp` on. A null value removes the row from that time on. */
   put(key: K, value: V | null, timestamp: number): Placed {
     const keyId = this.keys.idOf(key);
     const held = this.#values.heldOf(value);
@@ -94,12 +98,15 @@ export class VersionedStore<K, V> implements Store {
     return this.#totals.observedMs - this.#historyMs;
   }
 
-  /** The changelog needs each version, so none waits for the commit. */
+  /**
+   * Writes a version to the changelog at once. Changes are not merged until the commit, because the changelog needs
+   * every version.
+   */
   #log(keyId: string, { held, timestamp }: Omit<Version, "id">): void {
     this.#parts.changed(bytesOfId(keyId), held === null ? null : bytesOfHeld(held), timestamp);
   }
 
-  /** The versions of a key that begin at a time or before it, the newest first. */
+  /** Yields the versions of a key with a timestamp at or before `time`, newest first. */
   *#until(keyId: string, time: number): Generator<Version> {
     const prefix = prefixOf(keyId);
     for (const [id, cell] of this.#versions.range(prefix + ageOf(time), prefix + AFTER_NUMBERS)) {
@@ -108,7 +115,7 @@ export class VersionedStore<K, V> implements Store {
     }
   }
 
-  /** False when the version is too old. */
+  /** Stores a version. Returns false if it is older than the history. */
   #set(keyId: string, held: Held | null, timestamp: number): boolean {
     if (timestamp < this.#earliestMs) return false;
     this.#versions.set(prefixOf(keyId) + ageOf(timestamp), held ?? "", held === null ? REMOVAL : 0);

@@ -46,7 +46,7 @@ export class AsyncWork {
     this.#wake = Promise.withResolvers();
   }
 
-  /** Resolves when no queue is full. `check` throws when the task has ended. */
+  /** Resolves when no step's queue is full. Calls `check` after each wake-up; it throws if the task has ended. */
   async untilReady(check: () => void): Promise<void> {
     while (this.#fullCount > 0) {
       await this.#wake.promise;

@@ -13,7 +13,7 @@ type Rows = KeyValueStore<unknown, unknown>;
 export class GlobalTables {
   readonly #byTopic: ReadonlyMap<string, readonly GlobalTable[]>;
 
-  /** This state has no changelogs, because its topics are read at each start. */
+  /** The stores of the global tables. They have no changelogs, because their topics are read again at each start. */
   readonly state: TaskState;
 
   constructor(
@@ -30,8 +30,8 @@ export class GlobalTables {
   }
 
   /**
-   * Applies a record of a topic; each partition is read from its start. When this returns a promise, the next record
-   * must wait for the promise.
+   * Applies a record of `topic` to the global tables that read it. If this returns a promise, the caller must await it
+   * before the next record.
    */
   update(topic: string, record: SourceRecord): Promise<void> | undefined {
     const { key, value, timestamp } = record;
@@ -53,7 +53,10 @@ export class GlobalTables {
   }
 }
 
-/** Stores a row that the topic has in another format. */
+/**
+ * Deserializes a record with the topic's serdes and puts it into the store. Used when the store's format differs from
+ * the topic's format.
+ */
 async function translate(table: GlobalTable, rows: Rows, record: SourceRecord): Promise<void> {
   const { topic, keySerde, valueSerde } = table;
   for (let missing = missingFor(table, topic, record); missing !== null;) {

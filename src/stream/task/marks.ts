@@ -1,4 +1,4 @@
-/** Times that a task needs again when it continues elsewhere, such as its stream time. */
+/** Marks are named times, such as stream time, that a task saves so that another instance can continue the task. */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Mark } from "./task_parts.ts";
@@ -7,11 +7,12 @@ import type { Mark } from "./task_parts.ts";
 const MAX_TEXT_LENGTH = 4_096;
 
 /**
- * The key of marks in a changelog. No row has this key, because it is neither valid UTF-8 nor the start of a window.
+ * The record key under which a task's saved times (`Marks`) are written to a changelog. No row has this key, because it
+ * is neither valid UTF-8 nor a windowed key.
  */
 const KEY = new Uint8Array([0xff, ...encodeUtf8("sluice.marks")]);
 
-/** A mark of a store begins with the store's name and a dot. */
+/** Returns the store that a mark belongs to, which is the part of the mark's name before the last dot. */
 const storeOf = (name: string) => name.slice(0, Math.max(0, name.lastIndexOf(".")));
 
 function textOf(marks: Iterable<readonly [string, Mark]>): string {
@@ -19,26 +20,30 @@ function textOf(marks: Iterable<readonly [string, Mark]>): string {
 }
 
 /**
- * Parses the text of {@link textOf}. Other clients may commit arbitrary text for the group; such text yields no marks.
+ * Parses the marks that {@link textOf} wrote. Returns none for other text, because other clients may commit any
+ * metadata for the group.
  */
 function marksIn(text: string): [name: string, ms: number][] {
   let found: unknown = null;
   try {
     found = JSON.parse(text);
   } catch {
-    // No marks.
+    // Text that is not JSON contains no marks.
   }
   return Object.entries(found ?? {}).filter((entry) => Number.isFinite(entry[1]));
 }
 
 /**
- * The marks of a task by name. They are committed as the metadata of its offsets. When that text is too long, the marks
- * of stores are written to the changelogs of the stores instead.
+ * The marks of a task: named times, such as its stream time, that must survive a restart. They are committed as offset
+ * metadata. If that text is too long, the marks of each store go to the store's changelog instead.
  */
 export class Marks {
   readonly #marks = new Map<string, Mark>();
   readonly #stores: ReadonlySet<string>;
-  /** The marks that came with the offsets, which are newer than those in changelogs. */
+  /**
+   * The names of the marks that were loaded from offset metadata. They are newer than the values in changelogs, and
+   * take precedence.
+   */
   readonly #committed = new Set<string>();
   /** The marks that were last written to the changelog of each store. */
   readonly #logged = new Map<string, string>();
@@ -85,12 +90,12 @@ export class Marks {
     }
   }
 
-  /** The marks that the changelogs have, by store. */
+  /** The text of the marks that each store's changelog holds, by store name. */
   get logged(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#logged);
   }
 
-  /** Another task writes the marks from now on; this task reads them from the changelogs. */
+  /** Switches to standby mode: from now on, the marks in the changelogs override those from the last offset commit. */
   follow(): void {
     this.#committed.clear();
   }
@@ -109,7 +114,7 @@ export class Marks {
   }
 }
 
-/** A mark in the metadata of a committed offset; -1 when it is not there. */
+/** Returns the saved time `name` from the metadata of a committed offset; -1 if it is missing. */
 export function markIn(text: string, name: string): number {
   return marksIn(text).find(([found]) => found === name)?.[1] ?? -1;
 }

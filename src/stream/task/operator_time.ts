@@ -4,7 +4,10 @@ import type { Mark } from "./task_parts.ts";
 
 export class OperatorTime {
   readonly #now: Mark;
-  /** The largest timestamp; the same as `#now` in a task without a limit. */
+  /**
+   * The largest timestamp seen, even if it is beyond the task's time limit. Without a limit, this is the same object as
+   * `#now`.
+   */
   readonly #seen: Mark;
   readonly #limit: Mark;
   /** Called when the time has advanced without a record. */
@@ -16,7 +19,7 @@ export class OperatorTime {
     this.#limit = held?.limit ?? { ms: Infinity };
   }
 
-  /** -1 before the first record. */
+  /** The operator's stream time in milliseconds; -1 before the first record. */
   get ms(): number {
     return this.#now.ms;
   }
@@ -28,7 +31,10 @@ export class OperatorTime {
     this.#now.ms = Math.max(this.#now.ms, Math.min(timestamp, this.#limit.ms));
   }
 
-  /** Advances to a limit that was raised, and at least to `leastMs`. */
+  /**
+   * Advances the time after the task's time limit was raised: to the largest timestamp seen, up to that limit. The new
+   * time is at least `leastMs`.
+   */
   catchUp(leastMs: number): void {
     const ms = Math.max(leastMs, Math.min(this.#seen.ms, this.#limit.ms));
     if (ms <= this.#now.ms) return;

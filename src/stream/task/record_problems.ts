@@ -13,15 +13,15 @@ const ROUNDED_LONG = 'a long beyond 2^53 is rounded; the serde "bytes" keeps it'
 const NOT_UTF8 = "bytes that are not UTF-8 are read as U+FFFD, so different keys or values become equal; " +
   'the serde "bytes" keeps them';
 
-/** The digits of the shortest integer that a double cannot hold. */
+/** The number of digits of the smallest integer that a double cannot represent exactly. */
 const LONG_DIGITS = 16;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+-]+/g;
 const [QUOTE, POINT] = [0x22, 0x2e];
 
-/** Returns the problem when `value` has lost part of the content of `bytes`. */
+/** Returns a warning text if deserializing `bytes` to `value` lost information; otherwise null. */
 type LossCheck = (bytes: Uint8Array, value: unknown) => string | null;
 
-/** Null for a serde that loses nothing. */
+/** Returns the check for information that `serde` may lose when reading. Returns null if the serde needs no check. */
 export function lossCheckOf(serde: AnySerde): LossCheck | null {
   if (serde === jsonSerde) {
     return (bytes) => hasLongDigits(bytes) && hasRoundedInteger(textOfBytes(bytes)) ? ROUNDED_JSON : null;
@@ -34,7 +34,10 @@ export function lossCheckOf(serde: AnySerde): LossCheck | null {
 
 const isDigit = (byte: number | undefined) => byte !== undefined && byte >= 0x30 && byte <= 0x39;
 
-/** Checks only every 16th byte, because this runs for each record. Fractions and quoted digits do not count. */
+/**
+ * Whether `bytes` contain an integer of at least 16 digits; fractions and quoted digits do not count. For speed it
+ * probes only every 16th byte, which hits any such integer.
+ */
 function hasLongDigits(bytes: Uint8Array): boolean {
   for (let at = LONG_DIGITS - 1; at < bytes.length; at += LONG_DIGITS) {
     if (!isDigit(bytes[at])) continue;

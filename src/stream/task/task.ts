@@ -32,13 +32,13 @@ export interface Failure {
   readonly error: unknown;
 }
 
-/** What runs a task. */
+/** The interface through which a task sends records and reports problems to the code that runs it. */
 export interface TaskHost {
-  /** Takes a record for a topic: a sink, a repartition topic, or a changelog. */
+  /** Sends a record to a sink topic, a repartition topic or a changelog. */
   send(topic: string, record: SinkRecord): void;
-  /** Returns to skip the record, or throws to end the task. */
+  /** Called when a record fails. If it returns, the record is skipped; if it throws, the task ends. */
   failed(failure: Failure): void;
-  /** Receives a record that arrived after its window had closed, or after a join or a history had moved on. */
+  /** Called for a record that arrived too late for a window, a join or a versioned table. */
   late?(late: LateRecord): void;
   /** Receives a record with a problem that does not fail the record. */
   warn?(problem: RecordProblem): void;
@@ -62,7 +62,7 @@ export interface LateRecord {
 export interface RecordProblem {
   readonly topic: string;
   readonly record: SourceRecord;
-  /** A text of record_problems.ts. */
+  /** The warning text, one of the constants in record_problems.ts. */
   readonly problem: string;
 }
 
@@ -73,7 +73,7 @@ export interface TaskOptions {
   readonly wallMs: number;
   /** The value of {@link Task.marks} at the last commit. */
   readonly marks?: string;
-  /** Shared by all tasks of a process. */
+  /** The memory budget for stores, which all tasks of a process share. */
   readonly memory?: StateMemory;
   /** The task's stores, if the host has created them; the task closes them. */
   readonly state?: TaskState;
@@ -100,7 +100,7 @@ export class Task implements TaskParts {
   readonly #host: TaskHost;
   readonly #state: TaskState;
   readonly #time: OperatorTime;
-  /** The times of the operators, by name. Each operator comes after its downstream operators. */
+  /** The stream times of the operators, by name. Downstream operators come before their upstream operators. */
   readonly #times = new Map<string, OperatorTime>();
   /** The topics that only the application reads. */
   readonly #internal: ReadonlySet<string>;
@@ -136,8 +136,8 @@ export class Task implements TaskParts {
   }
 
   /**
-   * Creates the steps. Call it after the stores are restored, because processors may use them immediately. It is also
-   * called automatically for the first record.
+   * Compiles the task's steps. Call it after the stores are restored, because processors may use the stores at once. If
+   * it was not called, the first record calls it.
    */
   start(): void {
     if (this.#steps.size > 0) return;
@@ -173,7 +173,10 @@ export class Task implements TaskParts {
     this.#timers.wall.run(wallMs);
   }
 
-  /** Raises the limit of a held time. All records up to `limitMs` have arrived, so no earlier records are in flight. */
+  /**
+   * Raises the limit on this task's stream time to `limitMs`. The caller guarantees that all upstream records up to
+   * that time have arrived.
+   */
   raiseTimeLimit(limitMs: number): void {
     if (limitMs <= this.#state.timeLimitMs) return;
     this.mark("limit").ms = limitMs;
@@ -197,7 +200,10 @@ export class Task implements TaskParts {
     }
   }
 
-  /** A timer has no record, and the bytes of the last record are no longer valid. */
+  /**
+   * Prepares for work that no record triggers, such as a timer. It clears the current record, whose bytes are no longer
+   * valid.
+   */
   #withoutRecord(): void {
     this.#check();
     this.start();
@@ -205,7 +211,7 @@ export class Task implements TaskParts {
     this.sourceTopic = "";
   }
 
-  /** Applies a record of a store's changelog, oldest first, before the first {@link process}. */
+  /** Applies a changelog record to a store. Call it in changelog order, before the first {@link process}. */
   restore(store: string, record: Pick<SourceRecord, "key" | "value" | "timestamp">): void {
     this.#state.restore(store, record);
   }
@@ -231,7 +237,7 @@ export class Task implements TaskParts {
     this.work.wake();
   }
 
-  /** Ends the task, and returns its state for a standby. */
+  /** Ends the task and returns its stores, still open, so that they can become a standby copy. */
   release(): TaskState {
     this.#end ??= { error: new Error("the task is closed") };
     this.work.cancelTimers();
@@ -293,7 +299,8 @@ export class Task implements TaskParts {
     const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
       one.includes(topic)
     );
-    // For an external topic, the producers determine the bytes of a key, and therefore its partition.
+    // Normalizes keys only if the topic and all topics joined with it are internal. In an external topic, the producers
+    // determine a key's bytes, and therefore its partition.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;
@@ -347,7 +354,8 @@ export class Task implements TaskParts {
   }
 
   #failed(error: unknown): void {
-    // An error that the host threw passes through this code once for each upstream step.
+    // If the task has already ended, rethrows that error without reporting it again. The error passes through here once
+    // for each upstream step.
     if (this.#end !== null) throw this.#end.error;
     try {
       if (endsTask(error)) throw error;
@@ -388,7 +396,7 @@ export class Task implements TaskParts {
     return step;
   }
 
-  /** One step that calls several. When one of them fails, the others still get the record. */
+  /** Combines several steps into one that calls each of them. If one fails, the others still get the record. */
   #all(steps: readonly Step[]): Step {
     if (steps.length === 1) return steps[0]!;
     const guarded = steps.map((step) => this.guarded(step));

@@ -8,7 +8,10 @@ import type { AnySerde } from "../serdes/serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 
-/** A time that an operator needs when another instance continues its task; -1 at first. */
+/**
+ * A saved time that is committed with the task's offsets, so that another instance can continue the task. It is -1
+ * initially.
+ */
 export interface Mark {
   ms: number;
 }
@@ -23,13 +26,13 @@ export interface TaskParts {
    */
   readonly source: SourceRecord;
   readonly sourceTopic: string;
-  /** The whole name of a topic. */
+  /** Returns the full name of a topic, which for a repartition topic includes the application id. */
   topic(name: TopicName): string;
   store<S extends Store>(spec: StoreSpec<S>): S;
-  /** The table of a {@link GlobalTable}. */
+  /** Returns the store of the {@link GlobalTable} with this name. */
   global<K, V>(name: string): KeyValueStore<K, V>;
   mark(name: string): Mark;
-  /** The stream time of an operator, which is kept in the mark with this name. */
+  /** Returns the stream time of an operator. It is saved under `name` with the task's offsets. */
   time(name: string): OperatorTime;
   /** Observes the timestamp of the record that a source has read. Throws when the timestamp is invalid. */
   see(timestamp: number): void;
@@ -38,11 +41,13 @@ export interface TaskParts {
    * `timeMs`.
    */
   late(store: string, timeMs: number): void;
-  /** Reports a problem of record_problems.ts for the current record. */
+  /** Reports a problem with the current record. `problem` is one of the warning texts in record_problems.ts. */
   warn(problem: string): void;
   /** Returns a function that converts a key to the form in which it is written to a topic. */
   keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown;
-  /** Starts the timeout of an asynchronous step: `timeoutMs`, or the host's if that is shorter. */
+  /**
+   * Starts the timeout of an asynchronous step. It lasts `timeoutMs`, or the host's step timeout if that is shorter.
+   */
   limitStep(timeoutMs: number | null, onTimeout: (timeoutMs: number) => void): { cancel(): void } | undefined;
   /**
    * Calls `act` with the time whenever the time has advanced by `everyMs`; returns a function that cancels the timer.
@@ -52,6 +57,9 @@ export interface TaskParts {
   readonly work: AsyncWork;
   /** Runs `act` on behalf of an earlier record. If `act` throws, that record has failed. */
   resume(topic: string, record: SourceRecord, act: () => void): void;
-  /** Wraps a step so that it never throws: failures go to the host, and the caller can pass on more records. */
+  /**
+   * Wraps a step so that its failures are reported to the host, and the caller can pass on more records. The wrapper
+   * throws only if the failure ends the task.
+   */
   guarded(step: Step): Step;
 }

@@ -1,4 +1,7 @@
-/** The stores and marks of a task. A standby has them without a task, and reads the changelogs. */
+/**
+ * The state of a task: its stores and its saved times (`Marks`). A standby copy has the same state without a running
+ * task, and updates it from the changelogs.
+ */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Database } from "../../platform/database.ts";
@@ -14,14 +17,14 @@ import type { Store, StoreParts } from "../stores/store.ts";
 import { endsTask } from "./task_error.ts";
 import type { StoreDescription } from "../graph/topology.ts";
 
-/** A change of a row, for the changelog `topic`. */
+/** A callback that writes the change of a row to the changelog `topic`. */
 export type OnChange = (topic: string, key: Uint8Array, value: Uint8Array | null, timestamp: number) => void;
 
 type Row = Pick<SourceRecord, "key" | "value" | "timestamp">;
 
 export interface StateOptions {
   readonly keyForm?: KeyForm;
-  /** Whether the time of the task follows the tasks that write its repartition topics. */
+  /** Whether the task's stream time is limited by the progress of the tasks that write its repartition topics. */
   readonly isTimeHeld?: boolean;
   /** The maximum size of a key and a value that a changelog accepts, in bytes. */
   readonly maxRowBytes?: (topic: string) => number;
@@ -40,7 +43,7 @@ export class TaskState {
   onChange: OnChange = () => {};
   readonly #stores = new Map<string, Store>();
   readonly #changelogs: ReadonlyMap<string, string>;
-  /** By the names of their tables. */
+  /** The rows of all stores, by the name of their database table. */
   readonly #rows = new Map<string, Rows>();
   readonly #totals: Record<string, object> = Object.create(null);
 
@@ -53,7 +56,7 @@ export class TaskState {
     }
   }
 
-  /** The time of the task does not pass this. */
+  /** The upper limit for the task's stream time; Infinity if there is none. */
   get timeLimitMs(): number {
     return this.isTimeHeld ? this.marks.of("limit").ms : Infinity;
   }
@@ -138,7 +141,7 @@ export class TaskState {
       timeLimitMs: () => this.timeLimitMs,
       checkSize(id: string, held: Held | null) {
         const length = held === null || typeof held === "number" ? 0 : held.length;
-        // A character takes up to three bytes.
+        // Skips the exact size check if the row fits even at three UTF-8 bytes per character.
         if (id.length + 3 * length <= maxBytes) return;
         const bytes = id.length + (held === null ? 0 : bytesOfHeld(held).length);
         if (bytes <= maxBytes) return;

@@ -8,10 +8,10 @@ interface Timer {
 
 export class Timers {
   readonly #timers = new Set<Timer>();
-  /** When the next timer is due; this keeps the check for each record cheap. */
+  /** The time at which the earliest timer is due. It is cached so that the check after each record is cheap. */
   nextMs = Infinity;
 
-  /** Calls `act` from `firstMs` on; returns a function that cancels the timer. */
+  /** Adds a timer that calls `act` at `firstMs` and then every `everyMs`. Returns a function that cancels the timer. */
   add(firstMs: number, everyMs: number, act: (nowMs: number) => void): () => void {
     const timer = { everyMs, act, nextMs: firstMs };
     this.#timers.add(timer);
@@ -22,7 +22,7 @@ export class Timers {
     };
   }
 
-  /** Calls each timer that is due, once, even when it was due several times. */
+  /** Calls each timer that is due. A timer that has missed several intervals is called only once. */
   run(nowMs: number): void {
     if (nowMs < this.nextMs) return;
     for (const timer of [...this.#timers]) {

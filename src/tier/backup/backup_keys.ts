@@ -1,6 +1,6 @@
 /**
- * The keys of the backups that are needed, besides the segments, to rebuild a cluster. They never collide with the name
- * of a topic's folder.
+ * The key prefix of the backups that are needed, besides the segments, to rebuild a cluster. It never collides with a
+ * topic's folder name.
  */
 
 export const BACKUP = "backup/";
@@ -8,12 +8,12 @@ export const BACKUP = "backup/";
 /** The prefix of one kind of backup, with its slash. */
 export type BackupFolder = `${typeof BACKUP}${string}/`;
 
-/** Snapshots of the metadata log. */
+/** Returns the backup folder for snapshots of the metadata log. */
 export function metadataFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/metadata/`;
 }
 
-/** The committed offsets of the groups whose coordinator is on this partition of `__consumer_offsets`. */
+/** Returns the backup folder for the committed group offsets of one partition of `__consumer_offsets`. */
 export function positionsFolder(clusterId: string, partition: number): BackupFolder {
   return `${BACKUP}${clusterId}/positions/${partition}/`;
 }
@@ -23,12 +23,15 @@ export function schemasFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/schemas/`;
 }
 
-/** One object for each broker, with the end offsets of the partitions that the broker led. */
+/**
+ * Returns the backup folder for partition end offsets. It has one object per broker, covering the partitions that the
+ * broker led.
+ */
 export function endsFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/ends/`;
 }
 
-/** The cluster that an object belongs to. */
+/** Returns the cluster id in the key of a backup object. */
 export function clusterOfBackup(key: string): string {
   return key.slice(BACKUP.length).split("/", 1)[0]!;
 }

@@ -1,7 +1,7 @@
 /**
- * A cluster file that is stored again after each change, as `TERM_EPOCH-OFFSET.checkpoint` in its own folder. Within a
- * history, the current version is the one with the highest term, then epoch, then offset. So versions from a deposed
- * writer, or from a period that a restore has discarded, do no harm.
+ * Stores successive versions of a backup file, each as `TERM_EPOCH-OFFSET.checkpoint` in the file's folder. The current
+ * version is the one with the highest term, then epoch, then offset, among the terms of this cluster's history. So
+ * versions from a deposed writer, or from a period that a restore has discarded, are ignored.
  */
 
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -16,7 +16,7 @@ export interface StoredVersionsParts {
   readonly rights: StoreRights;
 }
 
-/** The log position that a version reflects: the leader's epoch, and the offset after the last record. */
+/** The log position at which a backup version was taken: the leader epoch, and the offset after the last record. */
 export interface Version {
   readonly epoch: number;
   readonly offset: number;
@@ -51,7 +51,8 @@ export class StoredVersions {
     }
     const whole = versionsIn([...keys.add(key)], rights.history);
     const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
-    // Versions of a term that this node does not know yet are kept, because that term has a higher number.
+    // Removes only older versions. A version from a term that this node does not know yet sorts as newer, so it is
+    // kept.
     for (const old of keys) {
       if (compareVersions(old, oldest) >= 0 || !rights.mayRemove(old)) continue;
       await store.remove(old);
@@ -68,13 +69,16 @@ function compareVersions(a: string, b: string): number {
   return numberOfTerm(termOfKey(a)) - numberOfTerm(termOfKey(b)) || compareTexts(a, b);
 }
 
-/** The complete versions of a history, oldest first. Versions from earlier releases have no term. */
+/**
+ * Returns the keys of the complete versions that belong to `history`, oldest first. Keys written by earlier releases
+ * have no term.
+ */
 function versionsIn(keys: readonly string[], history: History): string[] {
   return keys.filter((key) => /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/.test(key) && history.owns(key))
     .sort(compareVersions);
 }
 
-/** Finds among `objects` the newest version of a history in a folder; undefined if there is none. */
+/** Returns the newest of `objects` that is in `folder` and belongs to `history`; undefined if there is none. */
 export function newestVersion(
   objects: readonly StoredObject[],
   folder: BackupFolder,

@@ -30,13 +30,19 @@ export interface IncompleteSegment {
 export interface ListedSegmentsOptions {
   readonly store: ObjectStore;
   readonly logger: Logger;
-  /** Known segments before this offset are expected to disappear. */
+  /**
+   * The partition's start offset. Segments that end at or before it are being deleted, so their missing objects are not
+   * damage.
+   */
   readonly start: number;
   /** The keys of the manifests and indexes that a read has found damaged. */
   readonly suspects: ReadonlySet<string>;
 }
 
-/** Reads the manifests of the segments that are not known. Throws StoreError. */
+/**
+ * Sorts the listed segments into readable and incomplete ones. Reads the manifests of segments that are not in `known`
+ * or may be corrupt. Throws StoreError.
+ */
 export async function readListedSegments(
   listed: ReadonlyMap<string, SegmentObjects>,
   known: ReadonlyMap<string, SegmentEntry>,
@@ -64,7 +70,7 @@ export async function readListedSegments(
     const has = async (part: SegmentPart) =>
       objects[part] !== undefined || await hasObject(store, key + part);
     const hasManifest = !read.faults.has(key + MANIFEST) && await has(MANIFEST);
-    // An encoded segment is unreadable until its manifest is built again.
+    // A compressed or encrypted segment cannot be read without its manifest.
     const isReadable = hasManifest || !segment.isEncoded;
     const hasBatches = objects[LOG] === undefined
       ? isReadable && await hasAllBatches(store, key, segment)
@@ -80,7 +86,10 @@ export async function readListedSegments(
   return { segments, incomplete };
 }
 
-/** Requests the last byte of a segment from the store. Throws StoreError, also when the object is truncated. */
+/**
+ * Checks that a segment's data is completely stored, by reading its last byte. Returns false if an object is missing.
+ * Throws StoreError, also if the object is truncated.
+ */
 export async function hasAllBatches(
   store: ObjectStore,
   key: string,
@@ -98,8 +107,8 @@ export async function hasAllBatches(
 }
 
 /**
- * Whether the listed object with a segment's batches is truncated. For an encoded segment, only an empty object counts
- * as truncated.
+ * Whether the listed `.log` object is shorter than its segment. A compressed or encrypted segment has a different
+ * stored size, so it counts as truncated only if the object is empty.
  */
 export function isCutShort({ isEncoded, sizeBytes }: SegmentEntry, objects: SegmentObjects): boolean {
   return (objects[LOG]?.sizeBytes ?? 0) < (isEncoded ? Math.min(1, sizeBytes) : sizeBytes);

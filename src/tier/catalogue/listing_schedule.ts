@@ -6,7 +6,10 @@ import type { TierTimes } from "../tier_times.ts";
 export class ListingSchedule {
   readonly #clock: Clock;
   readonly #times: TierTimes;
-  /** The times of the first attempt, the last listing and the last sweep, by the monotonic clock. */
+  /**
+   * The time of the first listing attempt, on the monotonic clock. The next two fields hold the times of the last
+   * listing and the last sweep.
+   */
   #firstMs: number | null = null;
   #lastMs = -Infinity;
   #sweptMs = 0;
@@ -23,30 +26,33 @@ export class ListingSchedule {
     return this.#hasMissed;
   }
 
-  /** Whether the store has had enough time to list all objects that former leaders have stored. */
+  /**
+   * Whether a listing has run late enough to include all objects of former leaders. A store may list new objects with a
+   * delay.
+   */
   get hasWaited(): boolean {
     return this.#hasListedAgain;
   }
 
-  /** A read has found an object missing, so the next listing is a full one. */
+  /** Makes a full listing due at once, because a read has found an object missing. */
   onMissed(): void {
     this.#hasMissed = true;
   }
 
-  /** A request has failed. A full listing follows soon. */
+  /** Schedules a full listing soon, because a request to the store has failed. */
   onDoubt(): void {
     this.#hasDoubt = true;
   }
 
-  /** Another cluster may have changed the objects. */
+  /** Makes a full listing due at once, because another cluster may have changed the objects. */
   onInterrupted(): void {
     this.#hasDoubt = true;
     this.#lastMs = -Infinity;
   }
 
   /**
-   * A sweep finds objects that other processes left behind, and objects that have disappeared. The second listing
-   * follows soon after the first, which may be incomplete. Listings are also repeated sooner while records are missing,
+   * Whether a listing is due. A periodic full listing (a sweep) finds leftover and vanished objects. A second listing
+   * follows soon after the first, which may be incomplete. Listings are also more frequent while records are missing,
    * because somebody may restore them.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
@@ -59,7 +65,9 @@ export class ListingSchedule {
     return this.#clock.monotonicMs() - this.#sweptMs >= this.#times.sweepMs;
   }
 
-  /** Runs a listing, which must cover all objects if `isFull`. */
+  /**
+   * Runs `task` to list the objects, and updates the schedule. `task` must list all objects if it is passed `isFull`.
+   */
   async list(
     { hasGaps }: { readonly hasGaps: boolean },
     task: (kind: { readonly isFull: boolean; readonly isSweep: boolean }) => Promise<void>,

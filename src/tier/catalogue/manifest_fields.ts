@@ -1,9 +1,11 @@
-/** The JSON of a manifest, validated as it is read, because it may come from elsewhere. */
+/**
+ * Reads the JSON fields of a manifest. Each field is validated, because another program may have written the manifest.
+ */
 
 import { textOf } from "../../core/bytes/bytes.ts";
 import { DecodeError, messageOf } from "../../core/errors.ts";
 
-/** Throws DecodeError. */
+/** Converts a manifest value to a non-negative integer. Throws DecodeError if it is not one. */
 export function wholeNumber(value: unknown): number {
   const number = Number(value);
   if (Number.isSafeInteger(number) && number >= 0) return number;

@@ -6,17 +6,17 @@
 import type { Uuid } from "../../core/ids.ts";
 import { offsetName, offsetOfName } from "../../log/files/file_names.ts";
 
-/** The suffix of the batches: Kafka's segment file, unchanged. */
+/** The suffix of the object that holds the record batches. It is Kafka's segment file, unchanged. */
 export const LOG = ".log";
 /** The suffix of Kafka's index files, concatenated. */
 export const INDEXES = ".indexes";
 /** The suffix of the manifest, which is stored last and removed first. */
 export const MANIFEST = ".rsm-manifest";
 
-// Aiven's plugin has none of the following objects. Their names begin with a letter, so they are listed after all
-// segments. The exception is start markers of earlier releases, which begin with their offset.
+// The following objects exist only in Sluice, not in Aiven's plugin. Their names begin with a letter, so they are
+// listed after all segments. Only the start markers of earlier releases begin with their offset instead.
 
-/** The suffix of a start marker: an empty object whose name says where the partition begins. */
+/** The suffix of a start marker: an empty object whose name contains the partition's start offset. */
 const START = ".log-start";
 /** The suffix of a list of objects that a leader has discarded. */
 export const DISCARDS = ".discards";
@@ -35,7 +35,7 @@ export function topicFolder({ topic, topicId }: Omit<TieredPartition, "index">):
   return `${topic}-${topicId}`;
 }
 
-/** The id of the topic whose folder has this name; null for another folder. */
+/** Extracts the topic id from a folder name; null if the folder does not belong to a topic. */
 export function topicIdOfFolder(name: string): Uuid | null {
   return /^[a-zA-Z0-9._-]{1,249}-[A-Za-z0-9_-]{22}$/.test(name) ? name.slice(-22) as Uuid : null;
 }

@@ -1,4 +1,4 @@
-/** Sorts the listing of a partition's objects by their kinds. */
+/** Groups the listed objects of a partition by kind. */
 
 import type { History } from "../history/history.ts";
 import { baseOffsetOf, DISCARDS, INDEXES, LOG, MANIFEST, offsetOfStart, SUMMARY } from "./object_keys.ts";
@@ -12,12 +12,12 @@ export type SegmentPart = (typeof SEGMENT_PARTS)[number];
 export type SegmentObjects = { [Part in SegmentPart]?: StoredObject };
 
 export interface PartitionObjects {
-  /** By their keys without suffix. */
+  /** The objects of each segment, by the segment's key without a suffix. */
   readonly segments: ReadonlyMap<string, SegmentObjects>;
   /** The keys of start markers. */
   readonly starts: readonly string[];
   readonly discards: readonly StoredObject[];
-  /** The keys of objects that another history has stored. */
+  /** The keys of objects that a different copy of the cluster has stored, in a term outside this cluster's history. */
   readonly foreign: readonly string[];
   /** The keys of all other objects, such as unfinished uploads. */
   readonly others: readonly string[];

@@ -5,17 +5,17 @@ import { MANIFEST } from "./object_keys.ts";
 import { type ObjectStore, type StoredObject, StoreError } from "../store/object_store.ts";
 import { decodeManifest, MAX_MANIFEST_BYTES, type TieredSegment } from "./segment_manifest.ts";
 
-/** How many are read at the same time. */
+/** The number of manifests that are read in parallel. */
 const PARALLEL_READS = 16;
 
 export interface Manifests {
-  /** By their keys without suffix. */
+  /** The segments with a valid manifest, by their key without a suffix. */
   readonly segments: ReadonlyMap<string, TieredSegment>;
-  /** Why the other manifests are unusable, by key. */
+  /** The error message for each invalid manifest, by its key. */
   readonly faults: ReadonlyMap<string, string>;
 }
 
-/** Skips manifests that were removed meanwhile. Throws StoreError. */
+/** Reads and decodes the listed manifests. Skips those that were removed after the listing. Throws StoreError. */
 export async function readManifests(
   store: ObjectStore,
   manifests: readonly StoredObject[],
@@ -27,8 +27,8 @@ export async function readManifests(
       if (sizeBytes > MAX_MANIFEST_BYTES) {
         throw new DecodeError(`it has ${sizeBytes} bytes, expected a small JSON document`);
       }
-      // Uses a range read, which must return all its bytes. A partly read manifest would count as corrupt, and the
-      // records of its segment as deleted.
+      // Reads the manifest by range, because a range read fails instead of returning too few bytes. A partly read
+      // manifest would look corrupt, and its segment's records would count as deleted.
       if (sizeBytes === 0) throw new DecodeError("it is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
       segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));

@@ -15,7 +15,7 @@ export interface RemovalParts {
   readonly logger: Logger;
 }
 
-/** Throws StoreError. */
+/** Removes an object and logs the reason. Throws StoreError. */
 export async function removeObject(
   { store, logger }: Pick<RemovalParts, "store" | "logger">,
   key: string,
@@ -25,7 +25,9 @@ export async function removeObject(
   logger.info("removed an object from remote storage", { key, reason });
 }
 
-/** `key` has no suffix. Throws StoreError. */
+/**
+ * Removes all objects of a segment and logs the reason. `key` is the segment's key without a suffix. Throws StoreError.
+ */
 export async function removeSegment(
   { store, logger }: Pick<RemovalParts, "store" | "logger">,
   key: string,
@@ -36,14 +38,14 @@ export async function removeSegment(
 }
 
 /**
- * Objects that no segment needs. They may belong to a copy in progress, so they are removed only after they appear in
- * two listings that are one sweep apart.
+ * Tracks and removes orphans: objects that no segment needs. Such an object may belong to an upload in progress, so it
+ * is removed only if it is still an orphan one sweep interval later.
  */
 export class Orphans {
   readonly #parts: RemovalParts;
-  /** Since when each is known, by the monotonic clock. */
+  /** The time at which each orphan was first seen, on the monotonic clock. */
   #sinceMs = new Map<string, number>();
-  /** The reasons for the removals that are due, by key. */
+  /** The orphans that are old enough to be removed, mapped from key to the reason for the removal. */
   readonly #due = new Map<string, string>();
 
   constructor(parts: RemovalParts) {
@@ -63,7 +65,7 @@ export class Orphans {
     }
   }
 
-  /** Removes the orphans that are due, unless `isNeeded` keeps them. Throws StoreError. */
+  /** Removes the orphans that are old enough, except those for which `isNeeded` returns true. Throws StoreError. */
   async remove(isNeeded: (key: string) => boolean): Promise<void> {
     for (const [key, reason] of this.#due) {
       if (isNeeded(key) || !this.#parts.rights.mayRemove(key)) continue;

@@ -1,6 +1,6 @@
 /**
- * The manifest of a stored segment: JSON, version 1, of Aiven's open-source plugin for Kafka. With manifests the store
- * needs no separate catalogue.
+ * The manifest of a stored segment, in the JSON format (version 1) of Aiven's open-source plugin for Kafka. Because
+ * each segment has a manifest, no separate catalogue of segments is needed.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -29,26 +29,29 @@ export interface SegmentEntry {
   readonly baseOffset: number;
   /** The offset after the segment's last record. */
   readonly endOffset: number;
-  /** Of the batches. */
+  /** The total size of the segment's batches, in bytes. */
   readonly sizeBytes: number;
   readonly maxTimestampMs: number;
-  /** The leader epochs of its records, ascending. */
+  /** The leader epochs of the segment's records, in ascending order. */
   readonly epochs: readonly EpochEntry[];
-  /** Whether it has an index of aborted transactions. */
+  /** Whether the segment has an index of aborted transactions. */
   readonly hasAborted: boolean;
-  /** Whether it may be compressed or encrypted. Then its manifest must be read before its other objects. */
+  /** Whether the segment may be compressed or encrypted. If so, its manifest must be read before its other objects. */
   readonly isEncoded: boolean;
 }
 
 /** A stored segment, as its manifest describes it. */
 export interface TieredSegment extends SegmentEntry {
   readonly brokerId: NodeId;
-  /** When it was copied, in Unix milliseconds. */
+  /** When the segment was uploaded, in Unix milliseconds. */
   readonly copiedMs: number;
   readonly indexes: IndexRanges;
 }
 
-/** The plugin reads in chunks; without compression and encryption only their size matters. */
+/**
+ * The chunk size in the manifest of a plain segment. Aiven's plugin needs it, because the plugin reads every segment in
+ * chunks.
+ */
 const CHUNK_BYTES = 4 * 1024 * 1024;
 /** The maximum size of an index, so that a foreign manifest cannot demand too much memory. */
 const MAX_INDEX_BYTES = 256 * 1024 * 1024;
@@ -75,8 +78,8 @@ export function encodeManifest(partition: TieredPartition, segment: TieredSegmen
       brokerId: segment.brokerId,
       eventTimestampMs: segment.copiedMs,
       segmentLeaderEpochs: Object.fromEntries(segment.epochs.map((one) => [one.epoch, one.startOffset])),
-      // The checksums go into this object, because the plugin never reads it. The plugin rejects unknown fields
-      // everywhere else.
+      // The index checksums go into `remoteLogSegmentMetadata`, because Aiven's plugin never reads that object. The
+      // plugin rejects unknown fields everywhere else.
       indexChecksums: Object.fromEntries(INDEX_PARTS.map((part) => [part, indexes[part]?.crc])),
     },
   }));
@@ -94,8 +97,9 @@ export function plainChunks(sizeBytes: number): object {
 }
 
 /**
- * Decodes the manifest of a plain segment; `encoding` converts all other manifests to that form. If `key` is given, the
- * manifest must match the key, and the id is taken from the key. Throws {@link DecodeError}.
+ * Decodes the manifest of a segment that is neither compressed nor encrypted. The `encoding` folder converts other
+ * manifests to this form first. If `key` is given, the manifest must match it, and the segment id is taken from it.
+ * Throws {@link DecodeError}.
  */
 export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);
@@ -116,8 +120,8 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   if (lastOffset < baseOffset || epochs.length === 0) {
     throw new DecodeError("read manifest: an empty segment");
   }
-  // Retention uses this timestamp. It is -1 for records without a timestamp, and may be huge if producers send
-  // nanoseconds.
+  // Accepts any integer as the timestamp, which retention needs. It is -1 for records without a timestamp, and huge if
+  // producers send nanoseconds.
   const maxTimestampMs = Number(metadata.value("maxTimestampMs"));
   if (!Number.isInteger(maxTimestampMs)) {
     throw new DecodeError("read manifest: missing maxTimestampMs");

@@ -12,11 +12,11 @@ import { getIfPresent, type ObjectStore } from "../store/object_store.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 
 export interface Summary {
-  /** The term in which it was stored. */
+  /** The term of the cluster's history in which the summary was stored. */
   readonly term: string;
   /**
-   * The store once had all records from this offset on. Such a record counts as missing if it is no longer in the store
-   * and nobody deleted it.
+   * The first offset that the store is known to have held. A later record that is gone without a recorded deletion
+   * counts as missing.
    */
   readonly firstOffset: number;
   /** The names of the start markers. */
@@ -27,7 +27,10 @@ export interface Summary {
 const HAS_ABORTED = 1;
 const IS_ENCODED = 2;
 
-/** A segment is a list: id, base offset, end offset, size, largest timestamp, flags, then epochs with their starts. */
+/**
+ * Encodes a summary as JSON. Each segment becomes an array: id, base offset, end offset, size, largest timestamp,
+ * flags, then pairs of epoch and start offset.
+ */
 export function encodeSummary(summary: Summary): Uint8Array {
   const segments = summary.segments.map((one) => [
     ...[one.id, one.baseOffset, one.endOffset, one.sizeBytes, one.maxTimestampMs],
@@ -37,7 +40,10 @@ export function encodeSummary(summary: Summary): Uint8Array {
   return encodeUtf8(JSON.stringify({ version: 1, ...summary, segments }));
 }
 
-/** Null when this history has no summary; the reason when the summary is corrupt. Throws StoreError. */
+/**
+ * Reads a partition's summary. Returns null if there is none for `history`, or an error message if it is corrupt.
+ * Throws StoreError.
+ */
 export async function readSummary(
   store: ObjectStore,
   key: string,
@@ -54,8 +60,8 @@ export async function readSummary(
 }
 
 /**
- * Whether Kafka has led the partition since the summary was written, judging by the segments that are not in the
- * summary. If so, the summary cannot prove a loss, because Kafka's retention leaves no start marker.
+ * Whether Apache Kafka stored any of the `newer` segments, which are those missing from the summary. If so, the summary
+ * cannot prove that records were lost, because Kafka's retention deletes segments without leaving a start marker.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
   return newer.some(({ id }) => fieldsOfId(id) === null);

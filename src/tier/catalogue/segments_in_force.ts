@@ -9,11 +9,11 @@ import type { OffsetRange } from "../../log/damage/integrity.ts";
 import type { KnownEpochs } from "../../log/files/leader_epoch_cache.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 
-/** The part of a segment that counts. */
+/** The offset range of a stored segment that belongs to the partition and that no other segment replaces. */
 export interface SegmentInForce<S extends SegmentEntry = SegmentEntry> {
   readonly segment: S;
   readonly from: number;
-  /** The offset after the part. */
+  /** The end offset of the range, exclusive. */
   readonly to: number;
 }
 
@@ -23,20 +23,24 @@ export interface Lineage {
   readonly logEndOffset: number;
 }
 
-/** For callers without a leader's log: every epoch may belong to the partition, and ends where a later epoch begins. */
+/**
+ * A `Lineage` that accepts all epochs, for callers without a leader's log. Each epoch then ends where a later epoch
+ * begins.
+ */
 export const ANY_LINEAGE: Lineage = {
   epochs: { endOffsetFor: (epoch) => ({ epoch, endOffset: Infinity }) },
   logEndOffset: Infinity,
 };
 
-/** The parts that count, ascending and without overlaps. */
+/** Returns the valid offset ranges of the `stored` segments, in ascending order and without overlaps. */
 export function segmentsInForce<S extends SegmentEntry>(
   stored: readonly S[],
   lineage: Lineage,
 ): SegmentInForce<S>[] {
   const ordered = [...stored].sort((a, b) =>
     lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset ||
-    // Empty segments sort last, so that records that reappear after their loss was accepted count again.
+    // Sorts an empty segment after a non-empty one with the same range. If lost records reappear, they then win over
+    // the empty placeholder.
     Number(a.sizeBytes === 0) - Number(b.sizeBytes === 0)
   );
   const inForce: SegmentInForce<S>[] = [];
@@ -68,7 +72,7 @@ export function storedUpTo(inForce: readonly SegmentInForce[], offset: number): 
   return end;
 }
 
-/** The parts of a range that no segment holds. */
+/** Returns the parts of `range` that no segment in `inForce` covers. */
 export function gapsIn(inForce: readonly SegmentInForce[], range: OffsetRange): OffsetRange[] {
   const gaps: OffsetRange[] = [];
   let end = range.from;
@@ -79,12 +83,15 @@ export function gapsIn(inForce: readonly SegmentInForce[], range: OffsetRange): 
   return gaps;
 }
 
-/** The index of the part that holds `offset`, -1 when none does. */
+/** Returns the index of the entry in `inForce` that contains `offset`; -1 if there is none. */
 export function indexOfOffset(inForce: readonly SegmentInForce[], offset: number): number {
   return inForce.findIndex(({ from, to }) => from <= offset && offset < to);
 }
 
-/** The epochs do not cover records that were deleted before their segment was copied. */
+/**
+ * Returns the first valid offset of a segment. It is above the base offset if leading records were deleted before the
+ * upload; the first epoch then starts later.
+ */
 export function startOf({ baseOffset, epochs }: SegmentEntry): number {
   return Math.max(baseOffset, epochs[0]!.startOffset);
 }
@@ -94,8 +101,8 @@ export function lastEpoch({ epochs }: SegmentEntry): number {
 }
 
 /**
- * Where the records of the segment's last epoch end in the leader's log. Later records were lost in an unclean
- * election.
+ * Returns the offset at which the segment's last epoch ends in the leader's log. Records of the segment beyond this
+ * offset were lost in an unclean election.
  */
 function endInLog(segment: SegmentEntry, { epochs, logEndOffset }: Lineage): number {
   return epochs.endOffsetFor(lastEpoch(segment), logEndOffset).endOffset;

@@ -1,7 +1,6 @@
 /**
- * The stored state of one partition in this history: its segments, its start offset, and the records that leaders have
- * discarded. A store may list an object some time after storing it, and a response may be lost, so nothing here is
- * final until the next listing.
+ * Tracks one partition's state in remote storage: its segments, its start offset, and the records that leaders have
+ * discarded. Each listing may correct this state, because a store may list new objects late and responses may be lost.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -39,21 +38,27 @@ export interface StoredSegmentsParts extends RemovalParts {
   readonly random: Random;
 }
 
-/** A partial listing covers at least this many known segments. At three objects per segment, they fit on one page. */
+/**
+ * The minimum number of known segments that a partial listing covers. With three objects per segment, they fit on one
+ * page of the listing.
+ */
 const LISTED_SEGMENTS = 250;
 /**
- * A summary may be behind by at most one change per this many segments, and never by more than {@link MAX_UNSUMMARIZED}
- * changes.
+ * Limits how outdated the stored summary may be. One unsaved change is allowed per this many segments, up to
+ * {@link MAX_UNSUMMARIZED} changes.
  */
 const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
 
 export class StoredSegments {
-  /** The start offset of the partition, according to a recorded decision. */
+  /** The start offset of the partition, according to its start markers in the store. */
   start = 0;
-  /** The lowest offset that the store is known to have had; Infinity for none. */
+  /** The lowest offset that the store is known to have held; Infinity if none is known. */
   firstOffset = Infinity;
-  /** Whether a summary has confirmed that offset. Otherwise earlier segments may only be listed late. */
+  /**
+   * Whether a summary has confirmed `firstOffset`. If not, earlier segments may exist that the store has not listed
+   * yet.
+   */
   isFirstOffsetCertain = false;
   /** The segments that lack an object, as of the last listing. */
   readonly incomplete: ListedSegments["incomplete"] = new Map();
@@ -65,15 +70,15 @@ export class StoredSegments {
   readonly #orphans: Orphans;
   readonly #byKey = new Map<string, SegmentEntry>();
   readonly #starts = new Set<string>();
-  /** By the keys of their objects. */
+  /** The content of each `.discards` object, by the object's key. */
   readonly #notes = new Map<string, Discards>();
   #discards: Discards = new Map();
   #history = History.ANY;
   #foreignTerms: ReadonlySet<string> = new Set();
-  /** The segments that count; null after a change. */
+  /** Caches the result of `all`; null after a change. */
   #counting: readonly SegmentEntry[] | null = null;
   #isSummaryRead = false;
-  /** The changes that the stored summary lacks. */
+  /** The number of changes since the summary was last stored. */
   #unsummarized = 0;
 
   constructor(parts: StoredSegmentsParts, partition: TieredPartition) {
@@ -83,7 +88,7 @@ export class StoredSegments {
     this.#orphans = new Orphans(parts);
   }
 
-  /** The segments without their discarded records. The same list until something changes. */
+  /** All segments, with their discarded records cut off. Returns the same array until something changes. */
   get all(): readonly SegmentEntry[] {
     return this.#counting ??= withoutDiscarded(this.#byKey, this.#discards);
   }
@@ -92,12 +97,12 @@ export class StoredSegments {
     return this.#discards.size > 0;
   }
 
-  /** Whether the history has gained a term whose objects the last listing left out. */
+  /** Whether the cluster's history now includes a term whose objects the last listing ignored as foreign. */
   get isHistoryChanged(): boolean {
     return [...this.#foreignTerms].some((term) => this.#parts.rights.history.has(term));
   }
 
-  /** A text that changes with the partition's objects. */
+  /** A fingerprint of the partition's objects, which changes when they change. */
   get version(): string {
     const last = [...this.#byKey.keys()].reduce((last, key) => key > last ? key : last, "");
     return [this.start, this.#byKey.size, this.#discards.size, this.incomplete.size, stemOf(last)].join("/");
@@ -112,7 +117,7 @@ export class StoredSegments {
     return segmentKey(this.#partition, baseOffset, id);
   }
 
-  /** The segment with all its records, discarded or not. */
+  /** Returns the segment with this key, including any records that were discarded. */
   get(key: string): SegmentEntry | undefined {
     return this.#byKey.get(key);
   }
@@ -131,8 +136,9 @@ export class StoredSegments {
   }
 
   /**
-   * Lists the objects of the newest segments, and of all segments with records from `offset` on. The summary covers the
-   * others. Offset 0 lists everything, and finds orphans. Throws StoreError.
+   * Updates the known state from a listing of the store. It lists the newest segments and all segments with records
+   * from `offset` on; older ones are known from the summary. With offset 0, it lists everything and also finds orphans.
+   * Throws StoreError.
    */
   async list(offset: number): Promise<void> {
     this.#followHistory();
@@ -149,7 +155,8 @@ export class StoredSegments {
       start: this.start,
       suspects: this.suspects,
     });
-    // Segments that were copied or removed during the listing are left unchanged.
+    // Forgets the segments that the listing did not find. Only segments that were known before the listing are checked,
+    // so that concurrent uploads are not affected.
     for (const key of inRange.keys()) {
       if (!found.segments.has(key) && this.#byKey.delete(key)) this.#onChanged();
     }
@@ -199,7 +206,7 @@ export class StoredSegments {
     const ordered = [...this.#byKey].sort(([, a], [, b]) => a.baseOffset - b.baseOffset);
     const newest = ordered.length - LISTED_SEGMENTS;
     const [key] = ordered.find(([, { endOffset }], at) => at >= newest || endOffset > offset)!;
-    // Removes the id from the key. The remaining prefix is the same for all copies of a segment.
+    // Cuts the segment id off the key, so that the listing includes every copy with this base offset.
     return key.slice(0, -23);
   }
 
@@ -259,7 +266,7 @@ export class StoredSegments {
     this.#unsummarized++;
   }
 
-  /** The objects of a full listing that no segment needs, with the reasons. */
+  /** Returns the keys of the listed objects that no segment needs, each with the reason for removing it. */
   #orphansIn({ segments, starts, discards, foreign, others }: PartitionObjects): Map<string, string> {
     const reasons = new Map<string, string>();
     for (const key of others) reasons.set(key, "it is an unfinished upload or an unknown object");
@@ -297,12 +304,17 @@ export class StoredSegments {
     return (offsetOfStart(marker) ?? 0) < this.start || this.isDiscarded(marker);
   }
 
-  /** Raises the start offset, for this leader and all later ones. Throws StoreError. */
+  /**
+   * Raises the partition's start offset by storing a start marker, which later leaders also follow. Throws StoreError.
+   */
   async raiseStart(offset: number): Promise<void> {
     if (offset > this.start) await this.#mark(offset);
   }
 
-  /** Makes the partition begin at `offset`, for this leader and all later ones. Throws StoreError. */
+  /**
+   * Lowers the partition's start offset to `offset`: stores a new start marker and discards the higher ones. Later
+   * leaders also follow it. Throws StoreError.
+   */
   async lowerStart(offset: number): Promise<void> {
     await this.#mark(offset);
     const higher = [...this.#starts].filter((key) => (offsetOfStart(key) ?? 0) > offset);
@@ -317,7 +329,10 @@ export class StoredSegments {
     this.#unsummarized++;
   }
 
-  /** Records, for all readers of the store, that these objects do not count. Throws StoreError. */
+  /**
+   * Stores a `.discards` object, which tells all readers of the store to ignore the given segments or markers. Throws
+   * StoreError.
+   */
   async discard(discards: Discards): Promise<void> {
     const key = discardsKey(this.#partition, this.newId());
     await this.#parts.store.put(key, contentOf(encodeDiscards(discards)));

@@ -21,7 +21,7 @@ export function storeSettings(config: BrokerConfig): Omit<StoreSettings, "url"> 
   };
 }
 
-/** Where the credentials of AWS come from. */
+/** Returns the configured sources of AWS credentials. */
 export function credentialSources(config: BrokerConfig): CredentialSources {
   const accessKeyId = config.get("remote.storage.access.key.id");
   const secretAccessKey = config.get("remote.storage.secret.access.key");
@@ -78,7 +78,7 @@ function segmentFormat(config: BrokerConfig): SegmentFormat {
   };
 }
 
-/** The paths of its keys. */
+/** Returns the file paths of the public and the private key of the key pair `id`. */
 function keyPairFiles(config: BrokerConfig, id: string): KeyPairTexts {
   const pathIn = (name: string) => {
     const ownName = name.replace(".ID.", `.${id}.`);

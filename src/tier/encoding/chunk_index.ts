@@ -9,18 +9,21 @@ import { DecodeError, messageOf } from "../../core/errors.ts";
 import { zstdCompress, zstdDecompress } from "../../records/compression/zstd.ts";
 import type { ManifestFields } from "../catalogue/manifest_fields.ts";
 
-/** A chunk is held in memory whole. */
+/** The maximum chunk size. It is limited because a whole chunk is held in memory. */
 const MAX_CHUNK_BYTES = 64 * 1024 * 1024;
-/** The limit for the encoded sizes of a segment's chunks. */
+/** The maximum decompressed size of the list of chunk sizes in a manifest, in bytes. */
 const MAX_SIZES_BYTES = 4 * 1024 * 1024;
-/** The maximum ratio of a chunk's size to its content, for incompressible and encrypted data. */
+/**
+ * The maximum ratio of a chunk's stored size to its original size. It is above 1, because incompressible or encrypted
+ * data grows slightly.
+ */
 const MOST_OVERHEAD = 1.01;
 const OVERHEAD_BYTES = 1024;
 
 export interface ChunkIndex {
   /** The number of segment bytes per chunk. The last chunk may have fewer. */
   readonly chunkBytes: number;
-  /** Of the segment. */
+  /** The size of the whole segment before compression and encryption, in bytes. */
   readonly totalBytes: number;
   /** The position of each chunk in the object, followed by the end of the object. */
   readonly positions: Float64Array;
@@ -32,12 +35,12 @@ export function chunkIndexOf(chunkBytes: number, totalBytes: number, sizes: read
   return { chunkBytes, totalBytes, positions };
 }
 
-/** The bytes of the segment that are in a chunk. */
+/** Returns the number of original segment bytes in the chunk with index `chunk`. */
 export function contentBytesOf({ chunkBytes, totalBytes }: ChunkIndex, chunk: number): number {
   return Math.min(chunkBytes, totalBytes - chunk * chunkBytes);
 }
 
-/** Throws DecodeError. */
+/** Decodes and validates the chunk index of a manifest. Throws DecodeError. */
 export function decodeChunkIndex(fields: ManifestFields): ChunkIndex {
   const [chunkBytes, totalBytes] = [fields.number("originalChunkSize"), fields.number("originalFileSize")];
   if (chunkBytes === 0 || chunkBytes > MAX_CHUNK_BYTES) {
@@ -73,9 +76,10 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
 }
 
 /**
- * Encodes the sizes as these fields, compressed with zstd and then Base64-encoded: the count, the minimum of all sizes
- * but the last, the number of bytes per difference from that minimum, the differences, and the last size in full. If
- * there is only one size, it directly follows the count.
+ * Encodes the chunk sizes for a manifest, compressed with zstd and then Base64-encoded.
+ *
+ * The fields are: the count, a base size, the byte width of a difference, each size's difference from the base, and the
+ * last size in full. The base is the minimum of all sizes except the last. A single size directly follows the count.
  */
 function encodeSizes(sizes: readonly number[]): string {
   const [last, others] = [sizes.at(-1) ?? 0, sizes.slice(0, -1)];
@@ -90,7 +94,7 @@ function compressed(bytes: ArrayLike<number>): string {
   return toBase64(zstdCompress(Uint8Array.from(bytes), 3));
 }
 
-/** Big-endian. */
+/** Encodes `values` as big-endian 32-bit integers. */
 function int32s(...values: readonly number[]): Uint8Array {
   const view = new DataView(new ArrayBuffer(4 * values.length));
   values.forEach((value, index) => view.setInt32(4 * index, value));
@@ -101,7 +105,7 @@ function widthOf(value: number): number {
   return value <= 0xff ? 1 : value <= 0xffff ? 2 : value <= 0xffffff ? 3 : 4;
 }
 
-/** Throws DecodeError unless there are `count` sizes. */
+/** Decodes the chunk sizes of a manifest. Throws DecodeError unless there are exactly `count` sizes. */
 function decodeSizes(text: string, count: number): number[] {
   const compressed = fromBase64(text);
   if (compressed === null) throw new DecodeError("read manifest: the chunk sizes are not Base64");

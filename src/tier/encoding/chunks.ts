@@ -1,6 +1,4 @@
-/**
- * Encodes and decodes the chunks of a segment. A chunk is compressed with zstd, then encrypted, or only one of the two.
- */
+/** How the chunks of a segment are encoded: compressed with zstd, encrypted, or both. Compression comes first. */
 
 import { DecodeError } from "../../core/errors.ts";
 import type { Loop } from "../../core/work/runner.ts";
@@ -41,8 +39,9 @@ export interface ChunkedContentOptions extends ChunkFormat {
 }
 
 /**
- * The chunks of a segment as the content of an object. Compression runs twice, because the store needs the size in
- * advance and a segment is too large to keep in memory.
+ * Presents a segment as object content made of compressed or encrypted chunks. Each chunk is compressed twice: once to
+ * compute the object's size, which the store needs in advance, and once for the upload. The segment is too large to
+ * keep the first result in memory.
  */
 export class ChunkedContent implements ObjectContent {
   readonly index: ChunkIndex;

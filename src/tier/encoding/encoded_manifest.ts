@@ -16,17 +16,20 @@ import { SEAL_BYTES } from "./segment_cipher.ts";
 export interface SegmentEncoding {
   readonly chunks: ChunkIndex;
   readonly isCompressed: boolean;
-  /** Null if the segment is not encrypted. The data key has the form that {@link KeyRing.wrap} returns. */
+  /**
+   * The encryption parameters; null if the segment is not encrypted. `dataKey` is itself encrypted, as returned by
+   * {@link KeyRing.wrap}.
+   */
   readonly encryption: { readonly dataKey: string; readonly aad: Uint8Array } | null;
-  /** The positions of the indexes in their object, and their positions in an unencrypted object. */
+  /** The byte range of each index: `stored` in the actual object, and `plain` as it would be without encryption. */
   readonly indexes: readonly { readonly plain: ObjectRange; readonly stored: ObjectRange }[];
 }
 
 type JsonRange = { readonly position: number; readonly size: number } | null;
 
 /**
- * Converts a manifest to that of a plain segment, and returns it with the segment's encoding, which is null for a plain
- * segment. Throws DecodeError.
+ * Converts a stored manifest to the manifest of the equivalent plain segment. Also returns the segment's encoding,
+ * which is null if it is neither compressed nor encrypted. Throws DecodeError.
  */
 export function plainManifest(bytes: Uint8Array): { plain: Uint8Array; encoding: SegmentEncoding | null } {
   const manifest = ManifestFields.parse(bytes);
@@ -75,7 +78,7 @@ export function encodedManifest(
   }));
 }
 
-/** The ranges of the indexes when each non-empty index grows by `more` bytes. */
+/** Recomputes the byte ranges of the indexes after each non-empty index has changed in size by `more` bytes. */
 function movedIndexes(fields: ManifestFields, more: number) {
   const ranges: Record<string, JsonRange> = {};
   const indexes: { plain: ObjectRange; stored: ObjectRange }[] = [];

@@ -29,12 +29,14 @@ import type { KeyRing } from "./key_ring.ts";
 import { openObject, sealObject } from "./sealed_object.ts";
 import { KEY_BYTES, NONCE_BYTES, seal, type SegmentCipher, unseal } from "./segment_cipher.ts";
 
-/** How segments are stored from now on. */
+/** The compression and encryption settings for newly stored segments. */
 export interface SegmentFormat {
   readonly chunkBytes: number;
-  /** `unless-batches-are` looks at the first batch. */
+  /**
+   * When to compress a segment. `unless-batches-are` compresses it only if its first batch is not already compressed.
+   */
   readonly compression: "never" | "always" | "unless-batches-are";
-  /** The key pair that protects the data keys; null stores segments as they are. */
+  /** The id of the key pair that encrypts the data keys; null disables encryption. */
   readonly keyPairId: string | null;
 }
 
@@ -50,7 +52,10 @@ const KEPT_CHUNKS = 4;
 const COPY_BYTES = 512 * 1024;
 
 interface KnownSegment extends SegmentEncoding {
-  /** Made at the first use, because that takes a millisecond. Throws DecodeError. */
+  /**
+   * Returns the segment's cipher. It is created on first use, because decrypting the data key takes a millisecond.
+   * Throws DecodeError.
+   */
   readonly cipher: () => SegmentCipher | null;
 }
 
@@ -89,13 +94,17 @@ export class EncodedStore extends StoreLayer {
     }
   }
 
-  /** `range` refers to the stored bytes of the manifest. */
+  /**
+   * Reads a manifest, remembers the segment's encoding, and returns the manifest in plain form. `range` refers to the
+   * stored bytes, not the returned ones.
+   */
   async #manifest(key: string, range?: ObjectRange): Promise<Uint8Array> {
     const { plain, encoding } = plainManifest(await this.below.get(key, range));
     if (encoding === null) return plain;
     const { encryption } = encoding;
     try {
-      // A broker without the key must not treat the segment as missing.
+      // Fails now if the key pair is not configured, so that the broker reports an error instead of treating the
+      // segment as missing.
       if (encryption !== null) this.#parts.keys.check(encryption.dataKey);
     } catch (error) {
       throw unreadable(key, error);
@@ -159,7 +168,9 @@ export class EncodedStore extends StoreLayer {
     return target;
   }
 
-  /** Readers come back for the rest of a chunk. */
+  /**
+   * Returns a decoded chunk. Recent chunks are cached, because a reader's next read often continues in the same chunk.
+   */
   async #chunk(key: string, encoding: KnownSegment, chunk: number): Promise<Uint8Array> {
     const name = `${key} ${chunk}`;
     const reading = this.#chunks.get(name) ?? this.#readChunk(key, encoding, chunk);
@@ -187,8 +198,7 @@ export class EncodedStore extends StoreLayer {
     try {
       await this.#put(key, content);
     } catch (error) {
-      // Removes the entry. A retry copies the segment under another id, so the entry would otherwise stay in memory
-      // forever.
+      // Forgets the failed upload. A retry uses a new segment id, so this entry would otherwise stay in memory forever.
       this.#written.delete(segmentOf(key));
       throw unreadable(key, error);
     }
@@ -197,7 +207,7 @@ export class EncodedStore extends StoreLayer {
   async #put(key: string, content: ObjectContent): Promise<void> {
     const segment = segmentOf(key);
     if (key.endsWith(LOG)) return await this.below.put(key, await this.#encode(segment, content));
-    // Indexes and a manifest that are built again keep the encoding of their segment.
+    // When the indexes or the manifest of an existing segment are rebuilt, reuses that segment's encoding.
     const known = this.#encoded.get(segment);
     const written = this.#written.get(segment) ?? (known && { ...known, cipher: known.cipher() });
     const { keyPairId } = this.#parts.format;
@@ -224,7 +234,7 @@ export class EncodedStore extends StoreLayer {
     this.#know(segment, plainManifest(manifest).encoding!);
   }
 
-  /** A segment's records as they are stored. */
+  /** Compresses and encrypts a segment's records as configured, and returns the content to upload. */
   async #encode(segment: string, content: ObjectContent): Promise<ObjectContent> {
     const { format: { compression, keyPairId, chunkBytes }, keys, randomBytes, loop } = this.#parts;
     const isCompressed = compression === "always" ||
@@ -276,7 +286,7 @@ function* copied(bytes: Uint8Array, target: Uint8Array): PlainSteps<void> {
   }
 }
 
-/** An error that names the object when the object's content is the cause. */
+/** Converts a DecodeError into a StoreError that names the object. Returns other errors unchanged. */
 function unreadable(key: string, error: unknown): unknown {
   return error instanceof DecodeError ? new StoreError(`read ${key}: ${error.message}`) : error;
 }

@@ -1,6 +1,7 @@
 /**
- * A second copy of a segment's encoding, after its indexes. Without it, the loss of a manifest would make the batches
- * unreadable. Aiven's plugin reads the indexes by their ranges, and never reads the copy.
+ * The marker that ends a backup copy of a segment's encoding parameters. The copy is appended to the index object, so
+ * that the batches stay readable if the manifest is lost. Aiven's plugin reads indexes by range and never sees the
+ * copy.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -21,7 +22,10 @@ export function withEncodingCopy(
   return concatenate([indexes, manifest, length, MARK]);
 }
 
-/** Null when the object has no copy. Throws DecodeError. */
+/**
+ * Reads the copy of the encoding parameters from the end of an index object. Returns null if there is no copy. Throws
+ * DecodeError.
+ */
 export function encodingCopyIn(object: Uint8Array): SegmentEncoding | null {
   const end = object.length - MARK.length - LENGTH_BYTES;
   if (end < 0 || !isSameList(object.subarray(end + LENGTH_BYTES), MARK)) return null;

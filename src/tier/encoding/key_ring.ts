@@ -14,7 +14,7 @@ import {
 import { fromBase64, toBase64 } from "../../core/bytes/base64.ts";
 import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
 
-/** In PEM: SubjectPublicKeyInfo and PKCS #8. */
+/** The keys of one pair as PEM: the public key in SubjectPublicKeyInfo format, and the private key in PKCS #8. */
 export interface KeyPairTexts {
   readonly publicKey: string;
   readonly privateKey: string;
@@ -30,7 +30,7 @@ const OAEP = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha3-512" }
 export class KeyRing {
   readonly #pairs: ReadonlyMap<string, KeyPair>;
 
-  /** Keyed by the ids of the pairs. Throws UsageError for a text that is not a key. */
+  /** `pairs` maps each key pair id to its PEM texts. Throws UsageError if a text is not a valid key. */
   constructor(pairs: ReadonlyMap<string, KeyPairTexts>) {
     this.#pairs = new Map([...pairs].map(([id, texts]) => [id, keyPairOf(id, texts)]));
   }
@@ -40,12 +40,12 @@ export class KeyRing {
     return `${id}:${toBase64(publicEncrypt({ key: this.#pairOf(id).publicKey, ...OAEP }, dataKey))}`;
   }
 
-  /** Throws DecodeError when a manifest's text names an unknown key pair. */
+  /** Throws DecodeError if the encrypted data key `text` names a key pair that is not configured. */
   check(text: string): void {
     this.#pairOf(idIn(text));
   }
 
-  /** The data key in a manifest's text. Throws DecodeError. */
+  /** Decrypts the data key `text` from a manifest. Throws DecodeError. */
   unwrap(text: string): Uint8Array {
     const id = idIn(text);
     const { privateKey } = this.#pairOf(id);

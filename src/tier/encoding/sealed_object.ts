@@ -1,7 +1,7 @@
 /**
- * Objects that are encrypted as a whole and stored next to encrypted segments. Each has a line with the data key, in
- * the format of manifests, followed by the sealed content. The object's key is authenticated too, so that one object
- * cannot be substituted for another.
+ * The prefix of an object that is encrypted as a whole, such as a backup. A line with the encrypted data key follows,
+ * then the encrypted content. The object's name is authenticated too, so that one object cannot be substituted for
+ * another.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -30,7 +30,7 @@ export async function sealObject(
   return concatenate([MARK, line, sealed]);
 }
 
-/** The content of an object, which may be plain. Throws DecodeError. */
+/** Decrypts an object, or returns it unchanged if it is not encrypted. Throws DecodeError. */
 export async function openObject(
   key: string,
   object: Uint8Array,

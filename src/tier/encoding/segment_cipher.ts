@@ -1,4 +1,7 @@
-/** AES-GCM with the data key of one segment. Each sealed piece is its nonce, the ciphertext and the tag. */
+/**
+ * Encrypts the pieces of a segment with AES-GCM and the segment's data key. An encrypted piece consists of the nonce,
+ * the ciphertext and the tag.
+ */
 
 import { createCipheriv, createDecipheriv } from "node:crypto";
 import { DecodeError } from "../../core/errors.ts";
@@ -10,17 +13,17 @@ const ALGORITHM = "aes-256-gcm";
 export const KEY_BYTES = 32;
 export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-/** How much encryption adds to a piece. */
+/** The number of bytes that encryption adds to each piece. */
 export const SEAL_BYTES = NONCE_BYTES + TAG_BYTES;
 const STEP_BYTES = 128 * 1024;
 
-/** The key of a segment's pieces, and the additional authenticated data of each. */
+/** The AES key and the additional authenticated data with which all pieces of a segment are encrypted. */
 export interface SegmentCipher {
   readonly dataKey: Uint8Array;
   readonly aad: Uint8Array;
 }
 
-/** The same nonce must never seal two contents. */
+/** Encrypts `bytes` with AES-GCM. The caller must never use the same nonce for different contents. */
 export async function seal(
   cipher: SegmentCipher,
   nonce: Uint8Array,
@@ -43,7 +46,7 @@ function* sealing({ dataKey, aad }: SegmentCipher, nonce: Uint8Array, bytes: Uin
   return sealed;
 }
 
-/** Throws DecodeError for a piece that was changed, or sealed with another key. */
+/** Decrypts a piece. Throws DecodeError if it was modified or encrypted with another key. */
 export async function unseal(cipher: SegmentCipher, sealed: Uint8Array, loop: Loop): Promise<Uint8Array> {
   return await runSteps(unsealing(cipher, sealed), { loop, what: "tier: decrypt", hasShortTurns: true });
 }

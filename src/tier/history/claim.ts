@@ -1,4 +1,7 @@
-/** The object `clusters/CLUSTERID.writer`, which says which history of a cluster writes to the store. */
+/**
+ * The claim is the object `clusters/CLUSTERID.writer`. It works as a lease that says which copy of a cluster may write
+ * to the store.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
@@ -8,23 +11,25 @@ import { CLUSTERS, clustersIn } from "../store/marked_store.ts";
 import { getIfPresent, type ObjectStore, StoreError } from "../store/object_store.ts";
 import { History } from "./history.ts";
 
-/** The longest interval between two renewals. */
+/** The maximum interval between two renewals of the writer's claim. */
 export const MAX_RENEWAL_MS = 10_000;
 
 /**
- * A tentative writer stores objects but removes none, because the former writer may still be alive. A claim is released
- * when the last broker has stopped.
+ * The states of a claim. With a "tentative" claim, a cluster may store objects but not remove any, because the former
+ * writer may still be alive. A "firm" claim allows both. A claim is "released" when the last broker has stopped.
  */
 const STATES = ["tentative", "firm", "released"] as const;
 
 export interface Claim {
-  /** Oldest first. */
+  /** The terms of the writing cluster's history, oldest first. */
   readonly terms: readonly string[];
   readonly state: (typeof STATES)[number];
-  /** Changes with each renewal. */
+  /** A random value that changes with each renewal of the claim. */
   readonly renewal: string;
   readonly renewalMs: number;
-  /** When and in which term this history took the store over from another one; null when it never did. */
+  /**
+   * The time and term at which this cluster took the store over from another copy of the cluster; null if it never did.
+   */
   readonly takeover: { readonly wallMs: number; readonly term: string } | null;
 }
 
@@ -36,7 +41,10 @@ export function encodeClaim(claim: Claim): Uint8Array {
   return encodeUtf8(JSON.stringify({ version: 1, ...claim }));
 }
 
-/** Null when there is no claim. Throws StoreError, and DecodeError for a corrupt claim. */
+/**
+ * Reads a cluster's claim on the store; returns null if there is none. Throws StoreError, and DecodeError if the claim
+ * is corrupt.
+ */
 export async function readClaim(store: ObjectStore, clusterId: string): Promise<Claim | null> {
   try {
     const bytes = await getIfPresent(store, claimKey(clusterId));
@@ -47,7 +55,10 @@ export async function readClaim(store: ObjectStore, clusterId: string): Promise<
   }
 }
 
-/** The history that writes to a store, for readers without metadata. Throws StoreError. */
+/**
+ * Reads the history of the writing cluster from its claim, for callers that have no cluster metadata. Throws
+ * StoreError.
+ */
 export async function readHistory(store: ObjectStore, clusterId: string): Promise<History> {
   try {
     const claim = await readClaim(store, clusterId);

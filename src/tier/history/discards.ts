@@ -17,19 +17,22 @@ import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
 import { startOf } from "../catalogue/segments_in_force.ts";
 
 /**
- * Maps the stem of an object's name to the offset from which the segment is discarded. The value is 0 for a start
- * marker.
+ * Maps a segment's object name, without folder and suffix, to the offset from which its records are discarded. A
+ * discarded start marker maps to 0.
  */
 export type Discards = ReadonlyMap<string, number>;
 
-/** Enough for a million segments. */
+/** The maximum size of a `.discards` object. It is enough for a million segments. */
 const MAX_BYTES = 64 * 1024 * 1024;
 
 export function encodeDiscards(discards: Discards): Uint8Array {
   return encodeCheckpoint([...discards].map(([stem, offset]) => `${stem} ${offset}`));
 }
 
-/** Empty when the object was removed meanwhile. Throws StoreError, also for a corrupt object. */
+/**
+ * Reads a `.discards` object. Returns an empty map if it was removed after the listing. Throws StoreError, also if it
+ * is corrupt.
+ */
 export async function readDiscards(store: ObjectStore, { key, sizeBytes }: StoredObject): Promise<Discards> {
   try {
     if (sizeBytes === 0 || sizeBytes > MAX_BYTES) throw new DecodeError(`it has ${sizeBytes} bytes`);
@@ -50,7 +53,7 @@ export function mergeDiscards(all: Iterable<Discards>): Discards {
   return merged;
 }
 
-/** The segments, by key, without their discarded records. Segments without other records are left out. */
+/** Returns the segments with their discarded records cut off. Segments that are discarded completely are left out. */
 export function withoutDiscarded<S extends SegmentEntry>(
   segments: ReadonlyMap<string, S>,
   discards: Discards,

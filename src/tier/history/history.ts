@@ -1,6 +1,6 @@
 /**
- * The history that an object belongs to. The id in the object's name contains the term in which it was stored, so a
- * listing shows which objects another copy of the cluster has stored.
+ * Tells which copy of a cluster has stored an object. A history is a cluster's list of terms, and the id in an object's
+ * name contains the term in which it was stored.
  *
  * Such an id is a UUID of version 8: the term (6 bytes), a mark (2), the CRC of a segment's last batch (4), and 4
  * random bytes. Kafka and earlier releases generate ids of version 4. Their objects belong to every history.
@@ -16,7 +16,7 @@ import { idOfKey } from "../catalogue/object_keys.ts";
 
 const MARK = "855c";
 
-/** The fields of an id. */
+/** The fields that Sluice encodes in the id of a stored object. */
 export interface IdFields {
   readonly term: string;
   /** The CRC of the last batch; 0 for objects that are not segments. */
@@ -30,7 +30,10 @@ export function newObjectId({ term, lastCrc }: IdFields, random: Pick<Random, "b
 
 const scratch = new Uint8Array(16);
 
-/** Null for an id that is only random. */
+/**
+ * Extracts the term and the CRC from an object id. Returns null for a purely random id, as Kafka and earlier releases
+ * generate.
+ */
 export function fieldsOfId(id: Uuid): IdFields | null {
   writeUuid(id, scratch);
   if (toHex(scratch.subarray(6, 8)) !== MARK) return null;
@@ -48,7 +51,7 @@ export function termOfKey(key: string): string {
 }
 
 export class History {
-  /** For readers of a store that names no history: all objects count. */
+  /** The history that accepts all objects. It is used for a store that has no recorded history. */
   static readonly ANY: History = new History([]);
   readonly terms: readonly string[];
   readonly #terms: ReadonlySet<string>;

@@ -1,6 +1,7 @@
 /**
- * Compares stored segments with a log. Within one term, leader epochs identify records. A restored cluster uses the
- * same epochs again for other records, so segments of earlier terms are also compared by the CRC of a batch.
+ * Compares stored segments with a local log. Within one term of the cluster's history, an offset and a leader epoch
+ * identify a record. A restored cluster reuses epochs for different records, so segments of earlier terms are also
+ * compared by a batch CRC.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -28,8 +29,8 @@ export interface Divergence {
 }
 
 /**
- * The segments whose records differ from a leader's log, or lie beyond its end. `isCut` tells whether a segment ends
- * before its last batch. Throws StoreError.
+ * Returns the stored segments whose records differ from the leader's log or lie beyond its end. `isCut` tells whether
+ * the end of a segment has already been discarded. Throws StoreError.
  */
 export async function divergingSegments(
   segments: readonly SegmentEntry[],
@@ -42,8 +43,8 @@ export async function divergingSegments(
   const { log } = comparison;
   const found: Divergence[] = [];
   /**
-   * A term has only one sequence of records. So if one batch matches, all segments of that term below the batch match
-   * too.
+   * The terms that are known to match the log. Segments are checked newest first. Once one batch of a term matches, all
+   * earlier records of that term match too.
    */
   const matching = new Set([currentTerm]);
   const overlapping = segments.filter(({ endOffset }) => endOffset > log.logStartOffset);
@@ -83,16 +84,16 @@ function endOfSameEpochs(segment: SegmentEntry, log: PartitionLog, from: number)
 }
 
 /**
- * Whether a segment and the log have the same batch at an offset; null if either has no batch there. `crc` is the CRC
- * of the stored batch, if known. Throws StoreError.
+ * Whether a stored segment and the local log have the same batch at `offset`; null if either has no batch there. `crc`
+ * is the CRC of the stored batch, if known. Throws StoreError.
  */
 export async function hasSameBatch(
   { store, partition, log }: Comparison,
   segment: SegmentEntry,
   { offset, crc }: { readonly offset: number; readonly crc?: number | undefined },
 ): Promise<boolean | null> {
-  // Skips an unreadable part of the log instead of waiting, because the repair of the log itself waits for this
-  // comparison.
+  // Returns null if this part of the local log is unreadable. Waiting for its repair would deadlock, because the repair
+  // waits for this comparison.
   if ((log.integrity.unreadableFrom(offset)?.from ?? Infinity) <= offset) return null;
   const localCrc = crcAt(await readLocal(log, offset), offset);
   if (localCrc === null) return null;

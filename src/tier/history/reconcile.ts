@@ -17,7 +17,7 @@ export interface Reconciliation extends Comparison {
   readonly isLeader: () => boolean;
 }
 
-/** Records which stored segments differ from the log. Throws StoreError. */
+/** Marks the stored records that differ from the leader's log as discarded. Throws StoreError. */
 export async function discardDiverging(parts: Reconciliation): Promise<void> {
   const { stored, rights, log, logger } = parts;
   const isCut = (segment: SegmentEntry) => stored.get(stored.keyOf(segment)) !== segment;
@@ -57,14 +57,18 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
       end = Math.max(end, (await BatchSurvey.of(store, surveyed, log.context)).segment.endOffset);
     } catch (error) {
       if (!(error instanceof DamagedObjectError)) throw error;
-      // The object is kept, and its first offset is reported as missing.
+      // The corrupt object is kept. The log continues after the object's first offset, so that this offset is reported
+      // as missing.
       end = baseOffsetOf(key) + 1;
     }
   }
   return end;
 }
 
-/** Makes a lost log continue after its stored records. Otherwise new records would reuse their offsets. */
+/**
+ * Restarts a log that was lost with its disk at the end of its records in remote storage. Otherwise new records would
+ * reuse the stored offsets.
+ */
 export async function continueBehindStore(parts: Reconciliation): Promise<void> {
   const { log, logger } = parts;
   const endOffset = await storedEnd(parts);

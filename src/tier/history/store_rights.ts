@@ -3,14 +3,19 @@
 import { StoreError } from "../store/object_store.ts";
 import type { History } from "./history.ts";
 
-/** Another copy of the cluster writes to the store, or may do so. */
+/**
+ * Thrown when this cluster must not write to the store, because another copy of the cluster is or may be the writer.
+ */
 export class NotWriterError extends StoreError {}
 
 export interface StoreRights {
-  /** The history whose objects count. */
+  /** This cluster's history. Only objects that were stored in one of its terms are used. */
   readonly history: History;
-  /** Resolves when this history may write. Throws {@link NotWriterError}, and StoreError when the store fails. */
+  /**
+   * Resolves if this cluster may write to the store. Otherwise throws {@link NotWriterError}, or StoreError if the
+   * store fails.
+   */
   confirm(): Promise<void>;
-  /** Whether an object or a folder may be removed, as of the last confirmation. */
+  /** Whether an object or folder may be removed, according to the last call of `confirm`. */
   mayRemove(key: string): boolean;
 }

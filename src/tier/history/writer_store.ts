@@ -1,6 +1,7 @@
 /**
- * A store that only one history of a cluster may change. Each node reads the claim regularly, and renews it unless
- * another node has already done so. README.md in the folder above explains when a history takes the store over.
+ * A store wrapper that lets only one copy of a cluster write, by holding a lease object (the claim). Each node reads
+ * the claim regularly, and renews it unless another node has already done so. README.md in the parent folder explains
+ * takeovers.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -28,15 +29,18 @@ export interface WriterStoreParts {
   /** True while this node's metadata are certainly recent. */
   readonly isInTouch: () => boolean;
   readonly renewalMs: () => number;
-  /** Whether the objects from before a takeover at this time are still kept. */
+  /** Whether objects from before a takeover at `takeoverMs` are still protected from removal. */
   readonly isHeld: (takeoverMs: number) => boolean;
 }
 
-/** A claim expires after this many renewal intervals without a change. A live cluster skips at most one renewal. */
+/**
+ * The length of a lease: a claim expires after this many renewal intervals without a renewal. A live cluster skips at
+ * most one renewal.
+ */
 const LEASE_RENEWALS = 4;
 /**
- * If another writer was seen alive, it must be silent for this many leases before a takeover, because it may only be
- * restarting.
+ * How many leases must pass without a renewal before a takeover from a writer that was seen alive. The wait is long,
+ * because that writer may only be restarting.
  */
 const RIVAL_LEASES = 15;
 
@@ -44,13 +48,13 @@ type Decision = Pick<Claim, "state" | "takeover">;
 
 export class WriterStore extends StoreLayer implements StoreRights {
   readonly #parts: WriterStoreParts;
-  /** The claim of this history as of the last check; null when the store has a different claim. */
+  /** This cluster's claim as of the last check; null if another copy of the cluster holds the claim. */
   #own: Claim | null = null;
   /** The start of the last complete check. All times here are monotonic. */
   #checkedMs = -Infinity;
   #checkedTerm = NO_TERM;
   #tentativeSinceMs = Infinity;
-  /** The last renewal that was seen, and since when. */
+  /** The claim's last seen renewal value, and the time when that value was first seen. */
   #seen: { readonly renewal: string; readonly sinceMs: number } | null = null;
   /**
    * The longest renewal interval of all claims seen so far. The former writer may be configured with a different
@@ -116,7 +120,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
     if (!this.mayRemove(key)) throw new StoreError(`remove ${key}: the former writer may still need it`);
   }
 
-  /** Reads the claim, and renews or takes it. To be called every `renewalMs`. Throws StoreError. */
+  /** Reads the claim, and renews or acquires it if possible. Call it every `renewalMs`. Throws StoreError. */
   check(): Promise<void> {
     return this.#checking ??= this.#check().finally(() => this.#checking = null);
   }
@@ -164,8 +168,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * A corrupt claim causes an error at first. After it has stayed corrupt for a whole lease, it counts as a claim of
-   * another history.
+   * Reads the claim, and throws if it is corrupt. Once it has been corrupt for a whole lease, it is treated as a
+   * released claim of another cluster copy.
    */
   async #read(): Promise<Claim | null> {
     const { store, clusterId, renewalMs } = this.#parts;
@@ -183,15 +187,18 @@ export class WriterStore extends StoreLayer implements StoreRights {
     }
   }
 
-  /** A tentative claim becomes firm after a lease without an objection. */
+  /**
+   * Returns the state in which to renew this cluster's claim. A tentative claim becomes firm after one lease in which
+   * no other writer has contested it.
+   */
   #continued({ state, takeover }: Decision): Decision {
     const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#slowestRenewalMs;
     return { state: isOver ? "firm" : state, takeover };
   }
 
   /**
-   * Decides how to handle a claim that is not from the current term. Null means that the current writer keeps the
-   * store.
+   * Decides whether to acquire a claim that is missing, released or from another term. Returns the claim's new state,
+   * or null if the current writer keeps the store.
    */
   #decide(claim: Claim | null, history: History, isRenewed: boolean): Decision | null {
     const own = this.#own;
@@ -206,8 +213,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
-      // If this node has its own claim, only the controller has changed. Otherwise either the cluster has crashed, or
-      // this node is a copy of a live cluster. A live cluster will contest the claim at its next check.
+      // The claim is from an earlier term of this history. If this node held it, only the controller has changed, and
+      // the claim continues. Otherwise the cluster has crashed, or this node is a copy of a live cluster. So the new
+      // claim is tentative, and a live cluster can contest it.
       return own === null ? { state: "tentative", takeover } : this.#continued(claim);
     }
     const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
@@ -219,7 +227,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
       ? silentMs >= RIVAL_LEASES * leaseMs
       : claim.state === "released" || silentMs >= leaseMs;
     if (!isOver) return null;
-    // If a claim is from an earlier term and nobody renews it, a delayed request has stored it.
+    // An expired claim from an earlier term of this history is not a takeover: one of this cluster's own delayed
+    // requests has stored it.
     return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
   }
 

@@ -1,4 +1,4 @@
-/** Objects of a store as the files that verification reads. */
+/** Presents stored objects as files, so that the verification of local logs can also read them. */
 
 import { DiskError } from "../../platform/disk.ts";
 import type { ReadableFile, SegmentFiles } from "../../log/inspect/segment_files.ts";
@@ -12,7 +12,7 @@ import { INDEXES, LOG } from "../catalogue/object_keys.ts";
 import { type ObjectStore, StoreError } from "../store/object_store.ts";
 import type { IndexPart, TieredSegment } from "../catalogue/segment_manifest.ts";
 
-/** The size of one read. It is large, because even a small request takes long. */
+/** The size of one read. It is large, because each request to the store has a high latency. */
 const PIECE_BYTES = 8 * 1024 * 1024;
 
 const indexParts: Readonly<Record<string, IndexPart>> = {
@@ -21,7 +21,10 @@ const indexParts: Readonly<Record<string, IndexPart>> = {
   [TXN_INDEX_SUFFIX]: "transaction",
 };
 
-/** The files of a stored segment; `key` has no suffix. Throws DiskError, as a directory does. */
+/**
+ * Presents the objects of a stored segment as segment files. `key` has no suffix. Store failures are thrown as
+ * DiskError, as for local files.
+ */
 export async function filesOfSegment(
   store: ObjectStore,
   key: string,

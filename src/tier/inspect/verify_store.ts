@@ -21,13 +21,13 @@ import { verifyBackup } from "./verify_backup.ts";
 export interface VerifyStoreOptions {
   readonly store: ObjectStore;
   readonly report: VerifyReport;
-  /** Decompress and read the records too. */
+  /** Whether to also decompress and parse the records of each batch. */
   readonly deep: boolean;
 }
 
 /**
- * The partitions in a store; null when the store has no partitions and no other objects of a cluster. Throws
- * StoreError.
+ * Reads the list of partitions to verify. Returns null if the store has neither topic folders nor cluster markers.
+ * Throws StoreError.
  */
 export async function planStore(store: ObjectStore): Promise<StoredPartition[] | null> {
   const folders = await store.folders();
@@ -56,8 +56,8 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   const folder = `${topic}-${topicId}/${index}`;
   report.counts.partitions++;
   for (const [key, reason] of faults) report.damage(key, reason);
-  // Segments whose batches are missing are reported by name. A manifest that hides its segment's records is reported by
-  // name, too.
+  // Reports only the gaps that no other finding explains. Segments with missing batches and unreadable manifests are
+  // reported by their object names instead.
   const described = segmentsInForce(partition.withoutBatches.map((key) => segments.get(key)!), ANY_LINEAGE);
   for (
     const { from, to } of faults.size > 0 ? [] : missingIn(partition).flatMap((gap) => gapsIn(described, gap))
@@ -99,7 +99,8 @@ async function verifyStored(
   { store, report, deep }: VerifyStoreOptions,
 ): Promise<void> {
   const { baseOffset, endOffset, epochs } = segment;
-  // The manifest is stored last and removed first, so the other objects must exist.
+  // Checks that the batches and indexes exist. They must exist if the manifest does, because the manifest is stored
+  // last and removed first.
   const isThere = (suffix: SegmentPart) => partition.objects.segments.get(key)?.[suffix] !== undefined;
   const absent = ([LOG, INDEXES] as const).filter((suffix) => !isThere(suffix));
   for (const suffix of absent) report.damage(key + suffix, "is missing, but its manifest exists");
@@ -115,7 +116,7 @@ async function verifyStored(
     if (!(error instanceof DiskError || error instanceof DecodeError)) throw error;
     found.damage(`${key}/${INDEXES}`, error.message);
   }
-  // The cluster may have removed the segment meanwhile.
+  // Ignores the damage if the manifest is gone by now, because the running cluster has then deleted the segment.
   if (found.damages > 0 && !await isStored(store, key + MANIFEST)) return;
   for (const finding of findings) {
     report.add({ ...finding, path: key + (finding.path.endsWith(LOG) ? LOG : INDEXES) });

@@ -1,6 +1,7 @@
 /**
- * The memory that all reads of stored segments share, and the queue of reads that wait for it. An unread stretch is
- * kept for a while even when other reads wait. Otherwise many slow readers would evict each other's stretches.
+ * Manages the memory that all reads from remote storage share, and the queue of reads that wait for it. A loaded range
+ * of batches (a `Stretch`) is kept for a while until it is consumed, even if other reads wait. Otherwise slow readers
+ * would evict each other's data.
  */
 
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -8,32 +9,36 @@ import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 import { STRETCH_BYTES } from "./stretch_loader.ts";
 import type { Stretch } from "./stretch.ts";
 
-/** The limit for all stretches together. */
+/** The memory limit for all batches that were loaded from remote storage. */
 const MAX_BYTES = 96 * 1024 * 1024;
 /**
- * How long an unread stretch is kept while other reads need its memory, and how long an unused stretch is kept at most.
+ * How long loaded batches that are not consumed yet are protected from eviction. `UNUSED_MS` is the idle time after
+ * which they are always dropped.
  */
 const UNREAD_MS = 10_000;
 const UNUSED_MS = 30_000;
 const CHECK_MS = 1_000;
 
-/** A stretch in memory. */
+/** A cache entry for a range of batches that was loaded from remote storage. */
 export interface HeldStretch {
   readonly stretch: Stretch;
-  /** Whether it was read to its end. */
+  /** Whether a consumer has read the cached batches to their end, so that they may be evicted. */
   isRead: boolean;
   usedMs: number;
-  /** Removes the stretch from its partition. */
+  /** Removes this entry from its partition's list of cached ranges. */
   readonly drop: (held: HeldStretch) => void;
 }
 
-/** Reads about `byteLength` bytes; never rejects. */
+/**
+ * Loads about `byteLength` bytes of batches from remote storage. Resolves with null instead of rejecting if the store
+ * fails.
+ */
 export type StretchRead = (byteLength: number) => Promise<HeldStretch | null>;
 
 export interface ReadLimits {
   /** How many reads run at the same time (`remote.log.reader.threads`). */
   readonly running: () => number;
-  /** How many more may wait (`remote.log.reader.max.pending.tasks`). */
+  /** The maximum number of queued reads (`remote.log.reader.max.pending.tasks`). */
   readonly waiting: () => number;
   /** Whether new reads are throttled now, because of `remote.log.manager.fetch.max.bytes.per.second`. */
   readonly isThrottled: () => boolean;
@@ -41,8 +46,8 @@ export interface ReadLimits {
 
 export class ReadMemory {
   /**
-   * Buffers are reused, because allocating a new buffer would cost as much as the read. Another thread writes the
-   * bucket's responses into them.
+   * The pool of read buffers. Allocating a new buffer would cost as much as the read itself. The buffers are shared
+   * memory, because another thread writes the bucket's responses into them.
    */
   readonly buffers = new ReadBuffers({
     stepBytes: STRETCH_BYTES / 4,
@@ -51,11 +56,11 @@ export class ReadMemory {
   });
   readonly #platform: { readonly clock: Clock; readonly timers: Timers };
   readonly #limits: ReadLimits;
-  /** The least recently used stretch comes first. */
+  /** The cached ranges of batches, least recently used first. */
   readonly #held = new Set<HeldStretch>();
   #heldBytes = 0;
   #running = 0;
-  /** Reserved for running reads. */
+  /** The number of bytes reserved for the reads in progress. */
   #runningBytes = 0;
   #waiting: { readonly read: StretchRead; readonly wantedBytes: number }[] = [];
   #timer: Timer | null = null;
@@ -75,7 +80,7 @@ export class ReadMemory {
     return true;
   }
 
-  /** Somebody has used a stretch. */
+  /** Marks a cached range as recently used. Starts waiting reads if the range may now be evicted. */
   use(held: HeldStretch): void {
     if (!this.#held.delete(held)) return;
     held.usedMs = this.#platform.clock.monotonicMs();
@@ -83,7 +88,10 @@ export class ReadMemory {
     if (held.isRead && this.#waiting.length > 0) this.#next();
   }
 
-  /** Keeps the bytes of a stretch unchanged, even if the stretch is dropped, until the returned function is called. */
+  /**
+   * Pins the buffer of a cached range until the returned function is called. The buffer is not reused meanwhile, even
+   * if the range is evicted.
+   */
   lend({ stretch: { bytes } }: HeldStretch): () => void {
     this.buffers.share(bytes);
     return () => this.buffers.release(bytes);

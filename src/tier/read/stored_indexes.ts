@@ -21,7 +21,7 @@ const KNOWN_SEGMENTS = 16;
 
 /** An object of a segment is missing or damaged. */
 export interface SegmentFault {
-  /** Without suffix. */
+  /** The segment's key, without a suffix. */
   readonly key: string;
   readonly part: SegmentPart;
   readonly error: StoreError;
@@ -30,13 +30,13 @@ export interface SegmentFault {
 export interface StoredIndexesParts {
   readonly store: ObjectStore;
   readonly partition: TieredPartition;
-  /** The read may still succeed. */
+  /** Called when an object is missing or corrupt. The read may still succeed, for example without the index. */
   readonly onFault?: (fault: SegmentFault) => void;
 }
 
 export class StoredIndexes {
   readonly #parts: StoredIndexesParts;
-  /** The most recently used offset index: readers continue in the same segment. */
+  /** Caches the most recently used offset index, because a reader usually continues in the same segment. */
   #offsets: { readonly id: string; readonly offsets: OffsetIndex } | null = null;
   readonly #ranges = new Map<string, IndexRanges>();
   readonly #aborted = new Map<string, TxnIndex>();
@@ -74,13 +74,16 @@ export class StoredIndexes {
     return index?.offsetBefore(timestampMs) ?? segment.baseOffset;
   }
 
-  /** The aborted transactions that a segment names. Throws StoreError. */
+  /** Returns the index of aborted transactions of a segment. Throws StoreError. */
   async aborted(segment: SegmentEntry): Promise<TxnIndex> {
     return this.#aborted.get(segment.id) ??
       remember(this.#aborted, segment.id, await this.#read(segment, "transaction", TxnIndex.decode));
   }
 
-  /** Reads the manifest, from which the store also learns how the segment is encoded. Throws StoreError. */
+  /**
+   * Returns the byte ranges of a segment's indexes from its manifest. Reading the manifest also tells the store how to
+   * decompress and decrypt the segment. Throws StoreError.
+   */
   async rangesOf(segment: SegmentEntry): Promise<IndexRanges> {
     return this.#ranges.get(segment.id) ?? await this.watched(segment, MANIFEST, async (key) => {
       try {
@@ -91,7 +94,10 @@ export class StoredIndexes {
     });
   }
 
-  /** Runs a task with the key of one of a segment's objects, and reports when that object is missing or corrupt. */
+  /**
+   * Runs `task` with the key of one of a segment's objects. Calls `onFault` if the task fails because that object is
+   * missing or corrupt.
+   */
   async watched<T>(segment: SegmentEntry, part: SegmentPart, task: (key: string) => Promise<T>): Promise<T> {
     const key = segmentKey(this.#parts.partition, segment.baseOffset, segment.id);
     try {
@@ -102,7 +108,7 @@ export class StoredIndexes {
     }
   }
 
-  /** `decode` returns null for a damaged index. */
+  /** Reads, verifies and decodes one index of a segment. `decode` returns null if the index is corrupt. */
   async #read<T>(
     segment: SegmentEntry,
     part: IndexPart,
@@ -120,8 +126,8 @@ export class StoredIndexes {
         return null;
       });
       if (first !== null) return first;
-      // Reads the whole object, which bypasses the caches. Its length distinguishes a truncated object from a failed
-      // request.
+      // Retries by reading the whole object, which bypasses the caches. The object's length then shows whether it is
+      // truncated or the first request just failed.
       const bytes = (await store.get(key)).subarray(position, position + byteLength);
       const second = bytes.length === byteLength ? verified(bytes) : null;
       if (second === null) throw new DamagedObjectError(key, `${part} index`);
@@ -140,7 +146,10 @@ function isFault(error: unknown): error is StoreError {
   return error instanceof DamagedObjectError || error instanceof StoreError && error.isMissing;
 }
 
-/** Without a usable index, a segment is read from its beginning. */
+/**
+ * Turns the error for a missing or corrupt index into null, so that the segment is read from its beginning. Rethrows
+ * other errors.
+ */
 function withoutIndex(error: unknown): null {
   if (isFault(error)) return null;
   throw error;

@@ -1,4 +1,6 @@
-/** A stretch of a partition's stored records in memory: consecutive, complete batches that were verified. */
+/**
+ * A `Stretch` is a range of consecutive, complete and verified batches that was loaded from remote storage into memory.
+ */
 
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
 import { OffsetIndex } from "../../log/segments/offset_index.ts";
@@ -7,12 +9,15 @@ import { BatchCursor, BatchView } from "../../records/batch.ts";
 /** The distance between indexed batches, in bytes. */
 const INDEX_INTERVAL_BYTES = 4096;
 
-/** Where a stretch lies. */
+/** The offset range of some loaded batches, and their position in the stored segment. */
 export interface StretchPlace {
   readonly from: number;
-  /** The offset behind it. */
+  /** The end offset of the range, exclusive. */
   readonly to: number;
-  /** The key of the stretch's segment, and the position in it where the next stretch begins. */
+  /**
+   * The key of the segment that holds these batches. `endPosition` is the byte position after them, where the next read
+   * begins.
+   */
   readonly segmentKey: string;
   readonly endPosition: number;
 }
@@ -23,7 +28,7 @@ export class Stretch implements StretchPlace {
   readonly segmentKey: string;
   readonly endPosition: number;
   readonly bytes: Uint8Array;
-  /** The aborted transactions with records here. */
+  /** The aborted transactions that have records in this range. */
   readonly #aborted: readonly TxnIndexEntry[];
   readonly #index: OffsetIndex;
 
@@ -34,7 +39,8 @@ export class Stretch implements StretchPlace {
     this.endPosition = place.endPosition;
     this.bytes = bytes;
     this.#aborted = aborted;
-    // The bytes may include batches before `from`. These batches were deleted, or another segment is in force for them.
+    // Bases the index on the first batch instead of `from`, because `bytes` may begin with earlier batches. Those were
+    // deleted, or replaced by another segment.
     this.#index = new OffsetIndex(bytes.length === 0 ? place.from : new BatchView(bytes).baseOffset);
     let indexedAt = 0;
     const cursor = new BatchCursor(bytes);
@@ -49,7 +55,10 @@ export class Stretch implements StretchPlace {
     return this.from <= offset && offset < this.to;
   }
 
-  /** The next offset with records, from `offset` on; null when compaction has left none here. */
+  /**
+   * Returns the first offset at or after `offset` in a non-empty batch; null if compaction has left no more records in
+   * this range.
+   */
   nextRecords(offset: number): number | null {
     const cursor = new BatchCursor(this.bytes, this.#index.positionFor(offset));
     while (cursor.next()) {
@@ -59,8 +68,8 @@ export class Stretch implements StretchPlace {
   }
 
   /**
-   * Whole batches of at most `maxBytes`, starting with the batch that holds `offset`. With `minOneBatch`, a larger
-   * first batch is returned whole. No batch begins at or after `endOffset`.
+   * Returns whole batches of at most `maxBytes` in total, starting with the batch that holds `offset`. With
+   * `minOneBatch`, the first batch is returned even if it is larger. Batches from `endOffset` on are left out.
    */
   batchesFrom(
     offset: number,
@@ -83,7 +92,9 @@ export class Stretch implements StretchPlace {
     return this.bytes.subarray(start, end);
   }
 
-  /** The aborted transactions with records from `offset` on and before `endOffset`, in the order of their ends. */
+  /**
+   * Returns the aborted transactions that overlap the range from `offset` to `endOffset`, ordered by their last offset.
+   */
   abortedBetween(offset: number, endOffset: number): TxnIndexEntry[] {
     return this.#aborted.filter((one) => one.lastOffset >= offset && one.firstOffset < endOffset);
   }

@@ -1,4 +1,7 @@
-/** Reads stretches of stored segments: finds the position of an offset, and verifies the batches. */
+/**
+ * Loads ranges of batches from stored segments: finds the byte position of an offset, then reads and verifies the
+ * batches.
+ */
 
 import { RecentClients, runSteps } from "../../core/work/runner.ts";
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
@@ -16,19 +19,19 @@ import { Stretch, type StretchPlace } from "./stretch.ts";
 /** The approximate size of one read. A larger batch is read whole. */
 export const STRETCH_BYTES = 2 * 1024 * 1024;
 /**
- * The read size for a sequential reader. It is larger, because a bucket has the same latency for small and large reads.
- * Still larger reads would need newly allocated memory each time, which would block other work: copying 8 MiB took 5
+ * The read size for a sequential reader. It is larger than the default, because a bucket has the same latency for small
+ * and large reads. Even larger reads would need a new buffer each time, which blocks other work: copying 8 MiB took 5
  * ms, but 2 MiB only 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
 
 export interface StretchLoaderParts extends StoredIndexesParts {
   readonly log: () => PartitionLog;
-  /** Returns the segments in force. Rejects with StoreError when they cannot be read from the store. */
+  /** Returns the valid offset ranges of the stored segments. Rejects with StoreError if the store cannot be listed. */
   readonly inForce: () => Promise<readonly SegmentInForce[]>;
 }
 
-/** The position of a read in its object, and the offset that it is for. */
+/** The byte position at which a read starts in its object, and the offset that the reader requested. */
 interface ReadPlace {
   readonly position: number;
   readonly offset: number;
@@ -45,8 +48,8 @@ export class StretchLoader {
   }
 
   /**
-   * Loads the stretch of about `byteLength` bytes that holds `offset`. `before` is the stretch that ends at `offset`,
-   * if known. Throws StoreError.
+   * Loads about `byteLength` bytes of batches that include `offset`. `before` is the previously loaded range that ends
+   * at `offset`, if known; it saves an index look-up. Throws StoreError.
    */
   async load(offset: number, before: StretchPlace | undefined, byteLength = STRETCH_BYTES): Promise<Stretch> {
     const inForce = await this.#parts.inForce();
@@ -69,11 +72,12 @@ export class StretchLoader {
         return { bytes, ...await this.#checked(bytes, found, { position, offset }) };
       });
       position += length;
-      // After its last batch, a segment may have offsets without records.
+      // If this read reaches the segment's last batch, the range extends to the segment's end offset, even if the last
+      // offsets have no records.
       const isLast = position >= found.segment.sizeBytes;
       if (to <= offset && !isLast) continue;
       const place = {
-        // Excludes earlier offsets: another segment is in force for them, and it may have different records.
+        // Excludes offsets before the segment's valid range. Another segment covers them, and its records may differ.
         from: Math.max(found.from, Math.min(from, offset)),
         to: isLast ? found.to : to,
         segmentKey,
@@ -103,7 +107,8 @@ export class StretchLoader {
   }
 
   /**
-   * Yields to other work first. Otherwise a consumer that catches up would keep the event loop and a processor busy.
+   * Verifies the batches as background work that yields to other tasks. Otherwise a consumer that catches up would keep
+   * the event loop and a processor busy.
    */
   async #checked(bytes: Uint8Array, segment: SegmentInForce, place: ReadPlace) {
     const { context: loop } = this.#parts.log();
@@ -111,7 +116,10 @@ export class StretchLoader {
     return await runSteps(this.#check(bytes, segment, place), { loop, what: "tier: check", background });
   }
 
-  /** Returns the offset range and the byte length of the complete batches that are in force. */
+  /**
+   * Verifies the complete batches in `bytes` that lie in the segment's valid range. Returns their offset range and byte
+   * length.
+   */
   *#check(bytes: Uint8Array, { segment, to }: SegmentInForce, { position, offset }: ReadPlace) {
     const damaged = (what: string) => new DamagedObjectError(this.#keyOf(segment) + LOG, what);
     const batch = new BatchView(bytes);
@@ -122,7 +130,8 @@ export class StretchLoader {
       if (batch.baseOffset >= to) break;
       const isLast = position + length + batch.sizeBytes === segment.sizeBytes;
       const fault = verifyBatch(bytes, length) ?? strangeness(batch, { segment, isLast });
-      // The valid batches before and after a corrupt batch are still readable.
+      // A corrupt batch fails the read only if it holds the requested offset. The valid batches before and after it
+      // stay readable.
       if (fault !== null && length > 0 && nextOffset > offset) break;
       if (fault !== null && batch.lastOffset < offset && !isLast) {
         return { from: offset, to: offset, length: length + batch.sizeBytes };
@@ -137,25 +146,29 @@ export class StretchLoader {
   }
 
   /**
-   * The aborted transactions with records in a stretch, ordered by their end. The stretch's segment lists the
-   * transactions that were aborted before it was copied. Kafka instead lists each transaction in the segment that holds
-   * its marker, which may be a much later segment.
+   * Returns the aborted transactions with records in a loaded range, ordered by their last offset. Sluice lists a
+   * transaction in each segment that has its records. Kafka lists it only in the segment with its abort marker, so
+   * later segments are searched too.
    */
   async #abortedIn(parts: readonly SegmentInForce[], place: StretchPlace): Promise<TxnIndexEntry[]> {
     /**
-     * Keyed by marker. The first entry for a transaction wins, because the first source knows best where the
-     * transaction began.
+     * The transactions by the offset of their abort marker. The first entry found wins, because the earliest segment
+     * knows best where the transaction began.
      */
     const found = new Map<number, TxnIndexEntry>();
     for await (const entry of this.#abortedFrom(parts, place)) {
       if (entry.firstOffset < place.to && !found.has(entry.lastOffset)) found.set(entry.lastOffset, entry);
-      // The search can stop: transactions that end later began after this entry's last stable offset.
+      // Stops the search: all transactions that end later began at or after this entry's last stable offset, which is
+      // beyond the range.
       if (entry.lastStableOffset >= place.to) break;
     }
     return [...found.values()].sort((one, two) => one.lastOffset - two.lastOffset);
   }
 
-  /** The aborted transactions listed by the stretch's segment, then by the later segments, then by the log. */
+  /**
+   * Yields the aborted transactions from the indexes of the range's own segment, then of the later segments, then of
+   * the local log.
+   */
   async *#abortedFrom(
     parts: readonly SegmentInForce[],
     { from, to }: StretchPlace,
@@ -178,14 +191,16 @@ export class StretchLoader {
 }
 
 /**
- * The end position of a read that starts at `position`. All readers use the same boundaries, wherever they began. So
- * they soon request identical ranges, which the cache can find by name.
+ * Returns the end position of a read that starts at `position`, aligned to a multiple of `byteLength`. Readers that
+ * began at different positions then soon request identical ranges, which hit the cache.
  */
 function endOfRead(position: number, byteLength: number): number {
   return (Math.floor((position + STRETCH_BYTES / 2) / byteLength) + 1) * byteLength;
 }
 
-/** Why a valid batch does not belong to this segment; null when it may belong. */
+/**
+ * Returns an error text if a valid batch cannot belong to this segment, judging by its offset or CRC; otherwise null.
+ */
 function strangeness(
   { lastOffset, crc }: BatchView,
   { segment, isLast }: { readonly segment: SegmentEntry; readonly isLast: boolean },

@@ -1,6 +1,7 @@
 /**
- * Reads of one partition's stored records. A read never waits for the store: records that are not in memory are
- * "coming". They are loaded in the background, and a callback reports their arrival. The next stretch is read ahead.
+ * Serves reads of one partition's records from remote storage without blocking. If the records are not in memory, a
+ * read returns "coming" and loads them in the background; a callback reports their arrival. The following range is read
+ * ahead.
  */
 
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
@@ -10,7 +11,10 @@ import type { HeldStretch, ReadMemory } from "./read_memory.ts";
 import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
 
-/** "on-disk" means that the next records at or after the offset are at the start of the local log. */
+/**
+ * The result of a read from remote storage. "coming" means that the records are being loaded. "on-disk" means that the
+ * next records are at the start of the local log.
+ */
 export type TieredRead = TieredBatches | "coming" | "failed" | "on-disk";
 
 export interface TieredBatches {
@@ -19,7 +23,7 @@ export interface TieredBatches {
    * called.
    */
   readonly bytes: Uint8Array;
-  /** To be called once. */
+  /** Releases the buffer of `bytes`. Call it exactly once. */
   readonly release: () => void;
   readonly abortedBetween: (offset: number, endOffset: number) => TxnIndexEntry[];
 }
@@ -29,16 +33,16 @@ export interface TieredReadsParts {
   readonly memory: ReadMemory;
   readonly clock: Clock;
   /**
-   * The start of the local log. Later records are served from the log, because only the log knows which records are
-   * replicated. The store may have records that a new leader does not yet know to be committed.
+   * Returns the local log start offset, at which reads from remote storage end. Later records must come from the local
+   * log, because the store may have records that a new leader does not yet know to be committed.
    */
   readonly endOffset: () => number;
-  /** Called when a stretch has arrived, or could not be read. */
+  /** Called when a background read has finished or failed. */
   readonly onCome: () => void;
   readonly onFailed: (error: StoreError) => void;
 }
 
-/** How long a failure is reported before the store is tried again. */
+/** After a failed read, further reads fail at once for this long before the store is tried again. */
 const RETRY_MS = 1_000;
 
 /** Reads from the store since the broker became the partition's leader. */
@@ -65,7 +69,7 @@ export class TieredReads {
     return this.#counts;
   }
 
-  /** Whether a read at `offset` would give something now. */
+  /** Whether the records at `offset` are in memory, so that a read would return them at once. */
   has(offset: number): boolean {
     return this.#find(this.#nextRecords(offset)) !== undefined;
   }
@@ -85,7 +89,7 @@ export class TieredReads {
     const isAtEnd = bytes.byteOffset + bytes.length === stretch.bytes.byteOffset + stretch.bytes.length;
     if (isAtEnd || stretch.to > endOffset) held.isRead = true;
     const { memory } = this.#parts;
-    // Once the stretch is read, other stretches may take its place.
+    // Pins the buffer before calling `use`, which may evict a range that was read to its end.
     const release = memory.lend(held);
     memory.use(held);
     const next = this.#nextRecords(stretch.to);
@@ -93,16 +97,16 @@ export class TieredReads {
     return { bytes, release, abortedBetween: (from, to) => stretch.abortedBetween(from, to) };
   }
 
-  /** Loads the stretch that holds `offset`. Throws StoreError. */
+  /** Returns the range of batches that holds `offset`, from memory or from the store. Throws StoreError. */
   async stretchAt(offset: number): Promise<Stretch> {
     const held = this.#find(offset);
     if (held === undefined) return await this.#load(offset);
-    // The bytes are lent permanently, because no caller reports when they are no longer needed.
+    // Pins the buffer permanently, because the callers never release it.
     this.#parts.memory.lend(held);
     return held.stretch;
   }
 
-  /** Drops the stretches in memory, because they may be outdated. */
+  /** Drops the cached batches, because they may be outdated. */
   clear(): void {
     for (const held of this.#held) this.#parts.memory.drop(held);
   }
@@ -113,8 +117,8 @@ export class TieredReads {
   }
 
   /**
-   * The offset of the next records, according to the stretches in memory. Offsets may have gaps, because the topic may
-   * have been compacted earlier.
+   * Returns the first offset at or after `offset` that may have records, judging by the cached batches. It skips the
+   * gaps that an earlier compaction has left.
    */
   #nextRecords(offset: number): number {
     const stretch = this.#find(offset)?.stretch;
@@ -158,7 +162,7 @@ export class TieredReads {
     }
   }
 
-  /** The stretch that ends at `offset`. */
+  /** Returns the cached range of batches that ends at `offset`, if any. */
   #before(offset: number): Stretch | undefined {
     return this.#held.find(({ stretch }) => stretch.to === offset)?.stretch;
   }

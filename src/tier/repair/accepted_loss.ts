@@ -24,7 +24,10 @@ export interface LossParts {
   readonly isEncoding: boolean;
 }
 
-/** Throws StoreError. */
+/**
+ * Records the loss of an offset range by storing an empty segment for it. If no segment precedes the range, raises the
+ * start offset instead. Throws StoreError.
+ */
 export async function recordLoss(
   parts: LossParts,
   { from, to }: OffsetRange,

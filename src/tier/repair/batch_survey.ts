@@ -19,11 +19,11 @@ import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
 const INDEX_INTERVAL_BYTES = 4096;
 
 export interface SurveyedSegment {
-  /** Without suffix. */
+  /** The segment's key, without a suffix. */
   readonly key: string;
   /** The size of the batches according to the manifest; without a manifest, the size of their object. */
   readonly sizeBytes: number;
-  /** Whether its manifest was read just before. */
+  /** Whether the segment's manifest has just been read, so that the store knows how to decode the segment. */
   readonly hasManifest: boolean;
 }
 
@@ -31,9 +31,9 @@ export class BatchSurvey {
   readonly offsets: OffsetIndex;
   readonly times: TimeIndex;
   readonly epochs = new LeaderEpochCache();
-  /** In the order of their markers. */
+  /** The aborted transactions, in the order of their abort markers. */
   readonly aborted: TxnIndexEntry[] = [];
-  /** The first offsets of the transactions without a marker so far, by producer. */
+  /** The first offset of each transaction that is still open at this point of the scan, by producer id. */
   readonly open = new Map<Long, number>();
   #nextOffset: number;
   #indexedAt = 0;
@@ -47,7 +47,7 @@ export class BatchSurvey {
   }
 
   /**
-   * Surveys a segment. Throws {@link DamagedObjectError} unless the segment consists of valid batches. Also throws
+   * Scans all batches of a stored segment. Throws {@link DamagedObjectError} if a batch is invalid. Also throws
    * StoreError.
    */
   static async of(
@@ -100,14 +100,16 @@ export class BatchSurvey {
     this.#nextOffset = batch.nextOffset;
   }
 
-  /** Ends the open transaction of a control batch, which may come after the segment. */
+  /**
+   * Applies a transaction marker, which ends its producer's open transaction. The marker may come from a later segment.
+   */
   takeMarker(batch: BatchView): void {
     const { producerId, lastOffset } = batch;
     const [marker, firstOffset] = [endTxnMarkerOf(batch), this.open.get(producerId)];
     if (marker === null || firstOffset === undefined) return;
     this.open.delete(producerId);
-    // The last stable offset is unknown, because earlier segments may have open transactions. 0 is safe: readers only
-    // scan more segments.
+    // Uses 0 as the last stable offset, which is unknown because earlier segments may have open transactions. This is
+    // safe: it only makes readers scan more segments.
     if (marker.aborted) this.aborted.push({ producerId, firstOffset, lastOffset, lastStableOffset: 0 });
   }
 }

@@ -25,15 +25,17 @@ export interface RepairParts {
 }
 
 export interface SegmentToRepair {
-  /** Without suffix. */
+  /** The segment's key, without a suffix. */
   readonly key: string;
-  /** Its objects in the last listing. */
+  /** The segment's objects, as found by the last listing. */
   readonly objects: SegmentObjects;
   /** The segment as its manifest described it, if known. */
   readonly known: SegmentEntry | undefined;
 }
 
-/** Resolves with the segment when its objects are stored. Throws StoreError. */
+/**
+ * Rebuilds and stores the indexes and the manifest of a segment. Resolves with the repaired segment. Throws StoreError.
+ */
 export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair): Promise<SegmentEntry> {
   const { store, partition, brokerId, log } = parts;
   const { key, objects } = damaged;
@@ -56,15 +58,15 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     ...segment,
     ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
   };
-  // Keeps either the indexes or the manifest unusable until the last request, so that no reader combines an old object
-  // with a new object.
+  // Orders the writes so that no reader combines an old manifest with new indexes, or the reverse. If a valid manifest
+  // exists, the indexes are emptied first and written last.
   await store.put(key + INDEXES, stored === undefined ? indexes : contentOf(new Uint8Array(0)));
   await store.put(key + MANIFEST, contentOf(encodeManifest(partition, repaired)));
   if (stored !== undefined) await store.put(key + INDEXES, indexes);
   return repaired;
 }
 
-/** Undefined when it is missing or damaged. */
+/** Reads the manifest of the segment to repair. Returns undefined if it is missing or corrupt. */
 async function readManifest(
   store: ObjectStore,
   { key, objects }: SegmentToRepair,

@@ -12,7 +12,7 @@ import { gapsIn, type SegmentInForce } from "../catalogue/segments_in_force.ts";
 import type { StoredSegments } from "../catalogue/stored_segments.ts";
 import { type RepairParts, repairSegment } from "./segment_repair.ts";
 
-/** A report names this many ranges. */
+/** The maximum number of missing offset ranges that a damage report lists. */
 const MAX_RANGES = 5;
 
 export interface StoreDamageParts extends Omit<RepairParts, "log"> {
@@ -20,7 +20,7 @@ export interface StoreDamageParts extends Omit<RepairParts, "log"> {
   readonly logger: Logger;
 }
 
-/** The state of the partition. */
+/** The state of a partition that a repair needs: its log, its stored ranges and its missing offsets. */
 export interface TierState {
   readonly log: RepairParts["log"];
   readonly inForce: readonly SegmentInForce[];
@@ -30,16 +30,16 @@ export interface TierState {
 
 export class StoreDamage {
   readonly #parts: StoreDamageParts;
-  /** The errors of segments whose bytes are wrong, by key. */
+  /** The error message of each corrupt segment, by key. */
   readonly #faults = new Map<string, string>();
-  /** The objects of batches from which no segment could be built. */
+  /** The keys of the segments whose repair has failed because their batches are corrupt. */
   readonly #unusable = new Set<string>();
 
   constructor(parts: StoreDamageParts) {
     this.#parts = parts;
   }
 
-  /** Notes that the batches of a segment are damaged. False when that was known. */
+  /** Records that the batches of a segment are corrupt. Returns false if this was already known. */
   onFault(key: string, { message }: DamagedObjectError): boolean {
     const isNew = !this.#faults.has(key);
     this.#faults.set(key, message);
@@ -56,7 +56,8 @@ export class StoreDamage {
   }
 
   /**
-   * Chooses the segments in force with `select`. A damaged segment is left out if other copies have all its records.
+   * Selects the segments to read from by calling `select`. A corrupt segment is left out if other segments have all its
+   * records.
    */
   choose(
     segments: readonly SegmentEntry[],
@@ -90,7 +91,7 @@ export class StoreDamage {
       }`;
   }
 
-  /** Repairs one segment; false when none is left. Throws StoreError. */
+  /** Repairs the next incomplete segment. Returns false if there is none. Throws StoreError. */
   async repairNext(state: TierState): Promise<boolean> {
     const { stored, logger } = this.#parts;
     // Repairs the newest segment first, because the markers of a segment's transactions may be in later segments.
@@ -118,7 +119,9 @@ export class StoreDamage {
     return true;
   }
 
-  /** Whether batches without a manifest may have some of the missing records. */
+  /**
+   * Whether a segment without a manifest may contain some of the missing records, so that a repair could recover them.
+   */
   mayRepair(state: Omit<TierState, "log">): boolean {
     return this.#repairable(state).some(([key]) => this.#parts.stored.get(key) === undefined);
   }
@@ -129,7 +132,10 @@ export class StoreDamage {
     );
   }
 
-  /** Batches without a manifest usually come from a failed copy. They are needed only if they cover missing records. */
+  /**
+   * Whether an incomplete segment is worth repairing. A segment without a manifest usually comes from a failed upload,
+   * so it is needed only if it may cover missing records.
+   */
   #isNeeded(key: string, { inForce, missing }: Omit<TierState, "log">): boolean {
     const { stored } = this.#parts;
     const known = stored.get(key);

@@ -21,20 +21,26 @@ import { StoreError } from "../store/object_store.ts";
 import { DEFAULT_PROFILE, type Profile, profileIn } from "./profile.ts";
 import { TemporaryCredentials } from "./temporary_credentials.ts";
 
-/** The timeout for any source; `credential_process` has none of its own. */
+/**
+ * The timeout for getting credentials from any source. It is needed because `credential_process` has no timeout of its
+ * own.
+ */
 const SOURCE_TIMEOUT_MS = 30_000;
 
 export interface CredentialSources extends ProfileFiles {
-  /** Null when the credentials come from another source. */
+  /** The credentials from the broker's configs; null if they come from another source. */
   readonly given: AwsCredentials | null;
   /** A role that is assumed with the token in a file (EKS). */
   readonly webIdentity:
     | { readonly roleArn: string; readonly tokenFile: string; readonly sessionName: string }
     | null;
   readonly tokenService: TokenService;
-  /** Null for the default profile. */
+  /** The name of the AWS profile; null selects the default profile. */
   readonly profile: string | null;
-  /** The token in `tokenFile`, which is renewed, takes precedence over `token`. */
+  /**
+   * The container credentials endpoint. A token in `tokenFile` takes precedence over `token`, because the file is
+   * renewed.
+   */
   readonly container: ContainerEndpoint & { readonly tokenFile: string | null } | null;
   /** The metadata service of EC2; null when it is disabled. */
   readonly instanceEndpoint: string | null;
@@ -50,7 +56,10 @@ interface FinderParts extends Pick<Platform, "disk" | "clock" | "timers"> {
 export class CredentialFinder {
   readonly #sources: CredentialSources;
   readonly #parts: FinderParts;
-  /** The credentials, and the content of the profile files that they were found with. */
+  /**
+   * The cached credentials, with the content of the profile files at that time. A change of the files invalidates the
+   * cache.
+   */
   #cached: { readonly files: string; readonly credentials: TemporaryCredentials } | null = null;
 
   constructor(sources: CredentialSources, parts: FinderParts) {
@@ -58,7 +67,10 @@ export class CredentialFinder {
     this.#parts = parts;
   }
 
-  /** The credentials now. Other programs may rewrite the profile files at any time. Throws StoreError. */
+  /**
+   * Returns the current credentials. Rereads the profile files on each call, because other programs may rewrite them at
+   * any time. Throws StoreError.
+   */
   async find(): Promise<AwsCredentials> {
     if (this.#sources.given !== null) return this.#sources.given;
     const files = this.#usesProfile ? this.#readProfileFiles() : "";
@@ -74,7 +86,7 @@ export class CredentialFinder {
     return this.#sources.given === null;
   }
 
-  /** The profile; null when an earlier source has the credentials. Throws StoreError. */
+  /** Reads the AWS profile. Returns null if configured keys or a web identity take precedence. Throws StoreError. */
   async profile(): Promise<Profile | null> {
     if (!this.#usesProfile) return null;
     const profiles = this.#readProfileFiles() === "" ? {} : await this.#parts.aws.profiles(this.#sources);
@@ -117,7 +129,8 @@ export class CredentialFinder {
     const what = `credentials of the profile "${name}"`;
     const { tokenService, instanceEndpoint } = this.#sources;
     const usesInstance = credentialSource === "Ec2InstanceMetadata";
-    // Checks this here, because the provider ignores AWS_EC2_METADATA_DISABLED in this case.
+    // Rejects instance metadata here if it is disabled, because AWS's provider ignores AWS_EC2_METADATA_DISABLED for a
+    // profile's `credential_source`.
     if (usesInstance && instanceEndpoint === null) {
       throw new StoreError(
         `${what}: credential_source is ${credentialSource}, and instance metadata is disabled`,
@@ -156,7 +169,10 @@ export class CredentialFinder {
     return [this.#sources.credentialsFile, this.#sources.configFile].filter((file) => file !== null);
   }
 
-  /** The providers treat a file that they cannot read or parse as empty, so such a file is rejected here. */
+  /**
+   * Returns the content of the profile files, and throws if one is unreadable or badly encoded. AWS's providers would
+   * silently treat such a file as empty.
+   */
   #readProfileFiles(): string {
     return this.#profileFiles.filter((file) => this.#parts.disk.exists(file)).map((file) => {
       const text = this.#read(file);

@@ -10,9 +10,12 @@ import { S3Client } from "./s3_client.ts";
 import { S3Store } from "./s3_store.ts";
 
 export interface BucketSettings {
-  /** `s3://BUCKET/PREFIX`. */
+  /** The location of the store, in the form `s3://BUCKET/PREFIX`. */
   readonly url: string;
-  /** Null means the profile's region, or else Amazon's default; `endpoint` works the same way. */
+  /**
+   * The bucket's region. Null selects the profile's region, or else Amazon's default. A null `endpoint` falls back in
+   * the same way.
+   */
   readonly region: string | null;
   readonly endpoint: string | null;
   readonly isPathStyle: boolean;
@@ -22,7 +25,10 @@ export interface BucketSettings {
 export function openBucket(settings: BucketSettings, platform: Platform, { authorities, logger }: {
   /** Certificates in PEM that are trusted beside those of the runtime. */
   readonly authorities: string | null;
-  /** Null for read-only callers: they do not look for unfinished uploads. */
+  /**
+   * The logger for failures in the cleanup of unfinished uploads. Read-only callers pass null, which disables that
+   * cleanup.
+   */
   readonly logger: Pick<Logger, "warn"> | null;
 }): S3Store {
   const { http, aws, clock } = platform;

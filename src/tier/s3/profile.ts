@@ -4,25 +4,29 @@ import type { Profiles } from "../../platform/aws.ts";
 
 export const DEFAULT_PROFILE = "default";
 
-/** The settings that select a source of credentials, even if that source is not completely configured. */
+/**
+ * Matches the profile settings that select a source of credentials. One such setting is enough, even if the source is
+ * not completely configured.
+ */
 const SOURCE_SETTING =
   /^(aws_access_key_id|role_arn|source_profile|web_identity_token_file|login_session|credential_|sso_)/;
 
 export interface Profile {
-  /** The name by which the providers know the profile. */
+  /** The profile name to pass to AWS's credential providers. */
   readonly name: string;
   readonly hasSource: boolean;
-  /** The `credential_source` at the end of its chain of roles. */
+  /** The `credential_source` of the last profile in the `source_profile` chain. */
   readonly credentialSource: string | undefined;
   readonly region: string | undefined;
-  /** The URL of its S3 service. */
+  /** The S3 endpoint URL that the profile configures. */
   readonly endpoint: string | undefined;
 }
 
 export function profileIn(profiles: Profiles, wanted: string): Profile {
   const hasSource = (name: string) =>
     Object.keys(profiles[name] ?? {}).some((key) => SOURCE_SETTING.test(key));
-  // The credentials file may have `[profile NAME]`, which AWS allows only in the config file.
+  // Also accepts a section `[profile NAME]` in the credentials file, although AWS allows that form only in the config
+  // file.
   const name = !hasSource(wanted) && hasSource(`profile.${wanted}`) ? `profile.${wanted}` : wanted;
   const chain = new Set([name]);
   for (const link of chain) chain.add(profiles[link]?.["source_profile"] ?? link);

@@ -22,18 +22,21 @@ export interface S3ClientOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly bucket: string;
-  /** Where the bucket is; undefined stands for Amazon's default. The first result is kept. Throws StoreError. */
+  /**
+   * Returns the bucket's region and endpoint; undefined selects Amazon's default. The client caches the first result.
+   * Throws StoreError.
+   */
   readonly locate: () => Promise<
     { readonly region: string | undefined; readonly endpoint: string | undefined }
   >;
-  /** Whether the bucket is the first part of the path, and not of the host's name. */
+  /** Whether the bucket name goes into the URL's path instead of its host name. */
   readonly isPathStyle: boolean;
   readonly credentials: Pick<CredentialFinder, "find" | "renew">;
 }
 
 export interface S3Request {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** Empty for the bucket itself. */
+  /** The object key; empty for a request to the bucket itself. */
   readonly key: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
@@ -45,7 +48,7 @@ export interface S3Request {
    * buffer.
    */
   readonly into?: Uint8Array | undefined;
-  /** Lower limits than {@link TRIES} and {@link TIMEOUT_MS}. */
+  /** Optional lower limits for this request, which replace {@link TRIES} and {@link TIMEOUT_MS}. */
   readonly tries?: number;
   readonly timeoutMs?: number;
 }
@@ -80,17 +83,17 @@ const CREDENTIALS_ENDED: ReadonlySet<string> = new Set([
   "InvalidToken",
   "TokenRefreshRequired",
 ]);
-/** A service ignores clock skew below this. */
+/** The smallest clock difference to the service that the client corrects. Services tolerate smaller differences. */
 const SKEW_MS = 60_000;
 const BACKOFF = { firstMs: 200, maxMs: 5_000 };
 /** The minimum back-off after status 429: R2 and Google Cloud Storage accept one write per key per second. */
 const THROTTLED_MS = 1_000;
-/** How many bytes are hashed in one turn of the event loop. This takes about half a millisecond. */
+/** How many bytes are hashed in one iteration of the event loop. This takes about half a millisecond. */
 const HASH_STEP_BYTES = 256 * 1024;
 
 /** Facts about the service that a signature needs. */
 interface Place {
-  /** Undefined for Amazon. */
+  /** The endpoint URL of the service; undefined for Amazon S3. */
   readonly endpoint: string | undefined;
   readonly region: string;
   /** How far the service's clock is ahead of this machine's. */
@@ -185,8 +188,8 @@ export class S3Client {
     url.search = encodeQuery(Object.entries(query));
     const request = { method, url, headers, hasBody: body !== undefined };
     const signed = signedHeaders(request, { credentials, region, nowMs: clock.wallMs() + aheadMs });
-    // A proxy must neither compress ranges nor respond from its cache. Proxies change these headers, so they are not
-    // signed.
+    // Tells proxies not to compress the response or serve it from a cache. These headers are not signed, because
+    // proxies may change them.
     const fresh = method === "GET" ? { "cache-control": "no-cache" } : {};
     return new Request(url, {
       ...{ method, body: body ?? null },
@@ -195,8 +198,8 @@ export class S3Client {
   }
 
   /**
-   * Parses the XML error response of a service. Only the error code in the body proves that an object is missing,
-   * because a proxy may return 404 for a service that it cannot reach.
+   * Converts an error response into a `Failure`. An object counts as missing only if the error code in the XML body
+   * says so, because a proxy may return 404 when it cannot reach the service.
    */
   #refused(what: string, { status, headers, text, place }: Refusal): Failure {
     // Google Cloud Storage gives the reason in Details.
@@ -218,14 +221,18 @@ export class S3Client {
     };
   }
 
-  /** Whether the bucket is in a different region than the request was for. */
+  /**
+   * Switches to `region` if the service reports a different region than the request used. Returns whether it switched.
+   */
   #isElsewhere(region: string | undefined, place: Place): boolean {
     if (region === undefined || region === place.region || !/^[a-z0-9-]+$/.test(region)) return false;
     this.#place = { ...this.#place!, region };
     return true;
   }
 
-  /** Whether the service's time differs from the time of the request. */
+  /**
+   * Corrects the clock offset if the service's `date` differs too much from the request's time. Returns whether it did.
+   */
   #isLater(date: string | null, place: Place): boolean {
     const aheadMs = Date.parse(date ?? "") - this.#options.clock.wallMs();
     if (Number.isNaN(aheadMs) || Math.abs(aheadMs - place.aheadMs) < SKEW_MS) return false;
@@ -234,7 +241,10 @@ export class S3Client {
   }
 }
 
-/** Content-MD5 is the only checksum that all services check, and Object Lock requires a checksum. */
+/**
+ * Computes the Content-MD5 of a request body. Object Lock requires a checksum, and this is the only one that all
+ * services verify.
+ */
 async function md5Of(body: Uint8Array, timers: Timers): Promise<string> {
   const hash = createHash("md5");
   for (let at = 0; at < body.length; at += HASH_STEP_BYTES) {

@@ -13,11 +13,11 @@ import { type HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.
 import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
 
 /**
- * The size of a part in a multipart upload. Smaller objects are uploaded in one request. A segment of 2 GiB has 256 of
- * the 10,000 allowed parts.
+ * The size of a part in a multipart upload; objects up to this size are uploaded in one request. A segment of 2 GiB
+ * needs 256 parts, well below the limit of 10,000.
  */
 const PART_BYTES = 8 * 1024 * 1024;
-/** Separates the key of an incomplete object from the id of its upload. */
+/** Separates the object key from the upload id in the name under which an unfinished multipart upload is listed. */
 const UPLOAD = "?uploadId=";
 /** How many objects are removed at the same time. */
 const PARALLEL_REMOVALS = 16;
@@ -39,7 +39,8 @@ export class S3Store implements ObjectStore {
     if (content.byteLength > PART_BYTES) return await this.#putInParts(this.#prefix + key, content);
     const body = await partOf(content, 0);
     const answer = await this.#client.send({ method: "PUT", key: this.#prefix + key, body });
-    // A proxy may return its own page, such as a login page, with status 200.
+    // Rejects a response with a body but no ETag, because a proxy may return its own page, such as a login page, with
+    // status 200.
     if (answer.etag === null && answer.body.length > 0) {
       throw new StoreError(`PUT ${key}: the response has no ETag; the endpoint may not be an S3 service`);
     }
@@ -73,7 +74,8 @@ export class S3Store implements ObjectStore {
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = new TextEncoder().encode(xml);
       const completed = await this.#client.text({ method: "POST", key, query: { uploadId }, body });
-      // Checks the body, because the service may begin its response before it knows whether the request succeeds.
+      // Checks the body for an error, because the service may send status 200 before it knows whether the upload
+      // succeeds.
       if (!isAnswer(completed, "CompleteMultipartUploadResult")) {
         const [code = "the response does not confirm that the upload is complete"] = elementsIn(
           completed,
@@ -83,8 +85,8 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // MinIO and R2 forget an upload once it is completed, even if the response was lost. The error is made retriable,
-      // because a new upload can succeed.
+      // Reports an unknown upload as a retriable error instead of a missing object. MinIO and R2 forget an upload once
+      // it is completed, even if the response was lost, and a new upload can succeed.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }
@@ -119,7 +121,7 @@ export class S3Store implements ObjectStore {
     }
     if (after !== undefined) return found;
     for (const { key, uploadId } of await this.#uploads?.list(this.#prefix + prefix) ?? []) {
-      // An upload has stored nothing yet, so it has neither a size nor a time.
+      // Lists an unfinished upload with size 0 and time 0, because it has not created an object yet.
       found.push({ key: key.slice(this.#prefix.length) + UPLOAD + uploadId, sizeBytes: 0, storedMs: 0 });
     }
     return found;

@@ -7,7 +7,7 @@ import type { AwsCredentials } from "../../platform/aws.ts";
 
 export interface SignedRequest {
   readonly method: string;
-  /** Its path and query must be encoded as by {@link encodeKey}. */
+  /** The request URL. Its path and query must be percent-encoded in the same way as by {@link encodeKey}. */
   readonly url: URL;
   /** All these headers are signed. Their names must be in lower case. */
   readonly headers: Readonly<Record<string, string>>;
@@ -17,12 +17,15 @@ export interface SignedRequest {
 export interface SigningOptions {
   readonly credentials: AwsCredentials;
   readonly region: string;
-  /** Unix milliseconds; a service refuses requests that are more than a few minutes off. */
+  /** The signing time in Unix milliseconds. A service rejects the request if this is more than a few minutes off. */
   readonly nowMs: number;
 }
 
 const ALGORITHM = "AWS4-HMAC-SHA256";
-/** The signed Content-MD5 covers the body; a second hash would double the work. */
+/**
+ * The payload hash that leaves the body unsigned. The signed Content-MD5 header already protects the body, and a second
+ * hash would double the work.
+ */
 const UNSIGNED = "UNSIGNED-PAYLOAD";
 const HASH_OF_NOTHING = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
@@ -53,7 +56,7 @@ export function signedHeaders(request: SignedRequest, options: SigningOptions): 
   return { ...headers, authorization };
 }
 
-/** A URL whose query allows a GET request to a service for some seconds. */
+/** Returns a presigned URL that authorizes a GET request to a service for `options.seconds` seconds. */
 export function presignedUrl(
   url: URL,
   options: SigningOptions & { readonly service: string; readonly seconds: number },
@@ -87,12 +90,15 @@ function signerOf(service: string, { credentials, region, nowMs }: SigningOption
   return { time, credential: [credentials.accessKeyId, ...scope].join("/"), sign };
 }
 
-/** A key as it appears in the path of a URL. */
+/** Percent-encodes an object key for the path of a URL. */
 export function encodeKey(key: string): string {
   return key.split("/").map(encodePart).join("/");
 }
 
-/** Encodes a query for signing. The query is sent in the same form, because services interpret `+` differently. */
+/**
+ * Encodes a query in the canonical form for signing. The request must use the same form, because services disagree on
+ * whether `+` means a space.
+ */
 export function encodeQuery(pairs: readonly [string, string][]): string {
   return pairs.toSorted(byName).map((pair) => pair.map(encodePart).join("=")).join("&");
 }

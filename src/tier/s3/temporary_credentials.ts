@@ -8,8 +8,8 @@ import { StoreError } from "../store/object_store.ts";
 /** Credentials are renewed this long before they expire. The margin is at most a quarter of their lifetime. */
 const RENEW_MS = 5 * 60_000;
 /**
- * The interval between two renewal attempts. Also how long credentials are used if a service returns them already
- * expired.
+ * The delay before a failed renewal is retried. It is also the minimum time that credentials are used, even if they
+ * arrive already expired.
  */
 const RETRY_MS = 10_000;
 
@@ -18,12 +18,12 @@ export class TemporaryCredentials {
   readonly #logger: Pick<Logger, "warn"> | null;
   readonly #request: () => Promise<IssuedCredentials>;
   #credentials: AwsCredentials | null = null;
-  /** By the monotonic clock. */
+  /** The time from which the credentials are renewed, on the monotonic clock. */
   #renewFromMs = 0;
   #endMs = 0;
   #requesting: Promise<AwsCredentials> | null = null;
 
-  /** `request` rejects with StoreError. */
+  /** `request` fetches new credentials, and rejects with StoreError if it fails. */
   constructor(
     { clock, logger }: { readonly clock: Clock; readonly logger: Pick<Logger, "warn"> | null },
     request: () => Promise<IssuedCredentials>,
@@ -33,7 +33,10 @@ export class TemporaryCredentials {
     this.#request = request;
   }
 
-  /** Throws StoreError. */
+  /**
+   * Returns valid credentials. Shortly before they expire, it also starts a renewal in the background. Throws
+   * StoreError.
+   */
   async get(): Promise<AwsCredentials> {
     const nowMs = this.#clock.monotonicMs();
     const credentials = nowMs < this.#endMs ? this.#credentials : null;

@@ -34,7 +34,10 @@ export class UnfinishedUploads {
     this.#parts = parts;
   }
 
-  /** The first page of the uploads below a prefix; later listings show the rest. */
+  /**
+   * Lists the unfinished uploads under `prefix`. It reads only the first page; later calls find the rest once these
+   * uploads are aborted.
+   */
   async list(prefix: string): Promise<Upload[]> {
     if (this.#isPaused) return [];
     try {
@@ -57,7 +60,8 @@ export class UnfinishedUploads {
     try {
       await this.#client.send({ method: "DELETE", key, query: { uploadId } });
     } catch (error) {
-      // A rule of the bucket, or an earlier request whose response was lost, may have removed the upload.
+      // Ignores a missing upload. A lifecycle rule of the bucket, or an earlier request whose response was lost, may
+      // have removed it.
       if (!(error instanceof StoreError && error.isMissing)) this.#pause("abort", error);
     }
   }

@@ -1,18 +1,21 @@
 /** Parses responses of S3, which have little markup and no attributes that matter. */
 
-/** The texts of all elements of that name. */
+/** Returns the unescaped text of all XML elements named `name`. */
 export function elementsIn(xml: string, name: string): string[] {
   return sectionsIn(xml, name).map(unescaped);
 }
 
-/** The content of all elements of that name, as XML. */
+/** Returns the raw inner XML of all elements named `name`. */
 export function sectionsIn(xml: string, name: string): string[] {
   return [...xml.matchAll(new RegExp(`<${name}(?:\\s[^<>]*[^<>/])?>(.*?)</${name}>`, "gs"))].map(([, text]) =>
     text!
   );
 }
 
-/** Whether the XML is a complete response with this root. Any other body with status 200 may come from a proxy. */
+/**
+ * Whether `xml` is a complete document with the root element `root`. This detects pages that a proxy returns with
+ * status 200.
+ */
 export function isAnswer(xml: string, root: string): boolean {
   return new RegExp(`<${root}[\\s>]`).test(xml) && xml.trimEnd().endsWith(`</${root}>`);
 }

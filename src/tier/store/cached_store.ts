@@ -7,16 +7,17 @@ import type { ReadCache } from "./read_cache.ts";
 import { StoreLayer } from "./store_layer.ts";
 
 /**
- * Larger ranges are read with several parallel requests, because a bucket limits the rate of each response separately.
+ * The maximum size of one range request. Larger ranges are split into parallel requests, because a bucket limits the
+ * throughput of each response.
  */
 const ANSWER_BYTES = 2 * 1024 * 1024;
 
 export interface CachedStoreParts {
   readonly store: ObjectStore;
-  /** The cache of batches; null when the store is as near as the cache. */
+  /** The local disk cache for batches; null if reading from the store is as fast as reading from the cache. */
   readonly batches: ReadCache | null;
   readonly indexes: ReadCache;
-  /** The buffers that hold ranges of batches. A buffer is reused once the caller has released it, too. */
+  /** The buffer pool for ranges of batches. A buffer is reused after both the cache and the caller have released it. */
   readonly buffers: ReadBuffers;
   /** Called with the number of batch bytes that were read from the store. */
   readonly onRead: (bytes: number) => void;
@@ -30,7 +31,10 @@ export class CachedStore extends StoreLayer {
     this.#parts = parts;
   }
 
-  /** Objects never change, so the name of a range is enough as the cache key. */
+  /**
+   * Reads an object, and caches ranges of batches and indexes. Objects never change, so the object key and the range
+   * are enough as the cache key.
+   */
   override async get(key: string, range?: ObjectRange): Promise<Uint8Array> {
     if (key.endsWith(LOG) && range !== undefined) return await this.#batches(key, range);
     const { store, indexes } = this.#parts;
@@ -45,7 +49,8 @@ export class CachedStore extends StoreLayer {
 
   async #batches(key: string, range: ObjectRange): Promise<Uint8Array> {
     const { store, batches, buffers, onRead } = this.#parts;
-    // The buffer is never reused after a failure, because a late write may still reach it.
+    // If the read fails, this buffer is deliberately not returned to the pool, because a late response may still write
+    // to it.
     const into = buffers.acquire(range.byteLength);
     const name = nameOf(key, range);
     const known = await batches?.get(name, into) ?? null;

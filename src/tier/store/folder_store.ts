@@ -1,4 +1,7 @@
-/** Objects as files below a folder, for mounts that several brokers share and for single nodes. */
+/**
+ * An object store that keeps objects as files in a folder. It suits a mount that several brokers share, or a single
+ * node.
+ */
 
 import { type Disk, DiskError } from "../../platform/disk.ts";
 import { type Mount, type MountedFile, type MountEntry, mountOf } from "../../platform/mount.ts";
@@ -12,9 +15,12 @@ import {
   StoreError,
 } from "./object_store.ts";
 
-/** How much is copied at once. */
+/** The number of bytes that are copied per write. */
 const PIECE_BYTES = 1024 * 1024;
-/** How much is written between two syncs: other work has to wait for a sync. */
+/**
+ * The number of bytes written between two syncs. Regular syncs keep each sync short, which matters because other work
+ * waits for it.
+ */
 const SYNC_BYTES = 32 * PIECE_BYTES;
 
 export class FolderStore implements ObjectStore {
@@ -52,7 +58,10 @@ export class FolderStore implements ObjectStore {
     });
   }
 
-  /** The names of new directories must survive a crash as well as the file. */
+  /**
+   * Creates a directory and its missing parents, and syncs each new entry. Otherwise a crash could lose the file
+   * together with its directory.
+   */
   async #makeDirectory(path: string): Promise<void> {
     if (await this.#mount.exists(path)) return;
     const parent = parentOf(path);
@@ -82,8 +91,8 @@ export class FolderStore implements ObjectStore {
   }
 
   async #walk(prefix: string, found: StoredObject[], after: string): Promise<void> {
-    // Compares the highest possible key below the name, because the name may be a directory whose keys continue after a
-    // slash.
+    // Keeps an entry if any key under it could sort after `after`. The entry may be a directory, so the highest
+    // possible key under it is compared.
     const isWanted = (name: string) => `${prefix}${name}/\uffff` > after;
     for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)), isWanted)) {
       const key = prefix + entry.name;

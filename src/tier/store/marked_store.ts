@@ -1,9 +1,10 @@
 /**
- * A store that carries the mark of this cluster: an empty object named after the cluster. A folder whose disk is not
- * mounted looks empty, and so does a different bucket after a change of the URL. Without the mark, stored records would
- * then count as gone, and local segments would be deleted after being copied to the wrong place. So a node records
- * where it found the mark, and rejects a store without it. A new node also rejects such a store if other nodes of its
- * cluster have found the mark.
+ * A store wrapper that checks for this cluster's marker, an empty object named after the cluster. An unmounted folder
+ * or a wrong bucket looks empty. Without the check, stored records would count as gone, and local segments would be
+ * deleted after an upload to the wrong place.
+ *
+ * Each node records where it found the marker, and then rejects a store without it. A new node also rejects such a
+ * store if other nodes of its cluster have found the marker.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -20,9 +21,15 @@ import {
 import { StoreLayer } from "./store_layer.ts";
 import type { StoreNote } from "./store_note.ts";
 
-/** The folder of the marks. The other objects in it are named after a mark, followed by a dot and a suffix. */
+/**
+ * The folder of the cluster markers, which are named after the cluster id. Related objects add a suffix, as in
+ * `CLUSTERID.writer`.
+ */
 export const CLUSTERS = "clusters/";
-/** A placeholder for clusters that leave no mark. These are Kafka clusters, whose plugin lets them share a bucket. */
+/**
+ * The marker that stands for other clusters that use the store without a marker of their own. These are Kafka clusters,
+ * which can share a bucket.
+ */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
 
 /** The ids of the clusters that use a store. Throws StoreError. */
@@ -40,9 +47,9 @@ export interface MarkedStoreParts {
   readonly url: string;
   readonly clusterId: string;
   readonly note: StoreNote;
-  /** Why this node must not mark a store; null when it may. */
+  /** Returns the reason why this node must not create the cluster marker; null if it may. */
   readonly whyNotMark: () => string | null;
-  /** The node has found the mark for the first time. */
+  /** Called when the node finds the cluster marker for the first time. */
   readonly onNoted: () => void;
 }
 
@@ -50,7 +57,7 @@ export class MarkedStore extends StoreLayer {
   readonly #parts: MarkedStoreParts;
   readonly #isFolder: boolean;
   readonly #mark: string;
-  /** Whether this process has found the mark. */
+  /** Whether this process has found the cluster marker in the store. */
   #isFound = false;
   #checking: Promise<void> | null = null;
 
@@ -65,7 +72,10 @@ export class MarkedStore extends StoreLayer {
     return this.#checked(`store ${key}`, () => super.put(key, content));
   }
 
-  /** An object counts as missing only if the store has the mark. */
+  /**
+   * Reads an object. If it is missing, checks the cluster marker first, because an unmounted or wrong store would also
+   * report it as missing.
+   */
   override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
     if (!this.#isFound) await this.#check(`read ${key}`);
     try {
@@ -84,7 +94,10 @@ export class MarkedStore extends StoreLayer {
     return this.#checked("list folders", () => super.folders());
   }
 
-  /** The disk of a folder may be unmounted meanwhile. */
+  /**
+   * Runs `task` and checks the cluster marker before and after it, because the disk of a folder store may be unmounted
+   * at any time.
+   */
   async #checked<T>(action: string, task: () => Promise<T>): Promise<T> {
     await this.#check(action);
     const result = await task();
@@ -95,7 +108,8 @@ export class MarkedStore extends StoreLayer {
   async #check(action: string): Promise<void> {
     if (this.#isFound && !this.#isFolder) return;
     try {
-      // Only one call at a time may write the mark, because each call first checks whether others have stored objects.
+      // Concurrent calls share one check until the marker is found. A second check could mistake this cluster's first
+      // objects for those of another cluster.
       if (this.#isFound) await this.#findMark();
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {

@@ -8,7 +8,7 @@ import { DecodeError } from "../../core/errors.ts";
 /** A request to a store failed. `message` names the action and the object. */
 export class StoreError extends Error {
   override readonly name = "StoreError";
-  /** There is no such object, and trying again will not help. */
+  /** True if the object does not exist, so that a retry will not help. */
   readonly isMissing: boolean;
 
   constructor(message: string, options: { readonly isMissing?: boolean } = {}) {
@@ -27,7 +27,7 @@ export class DamagedObjectError extends StoreError {
 /** The content of an object, read piece by piece while it is stored. */
 export interface ObjectContent {
   readonly byteLength: number;
-  /** Fills `target` from `position`. Rejects when the bytes are not there any more. */
+  /** Fills `target` with the content from `position` on. Rejects if the bytes are no longer available. */
   read(target: Uint8Array, position: number): Promise<void>;
   /** The lengths of the content's parts, if the parts will later be read separately. */
   readonly parts?: readonly number[];
@@ -36,7 +36,7 @@ export interface ObjectContent {
 export interface StoredObject {
   readonly key: string;
   readonly sizeBytes: number;
-  /** When it was stored, in Unix milliseconds. */
+  /** When the object was stored, in Unix milliseconds. */
   readonly storedMs: number;
 }
 
@@ -47,7 +47,10 @@ export interface ObjectRange {
 }
 
 export interface ListOptions {
-  /** Requests only complete objects whose keys sort after this key. A store may list more. */
+  /**
+   * Limits the listing to complete objects whose keys sort after this key. It is only a hint: a store may return other
+   * objects too.
+   */
   readonly after?: string;
 }
 
@@ -61,21 +64,24 @@ export interface ObjectStore {
   get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
   /** The objects whose keys begin with `prefix`, which ends with a slash. */
   list(prefix: string, options?: ListOptions): Promise<StoredObject[]>;
-  /** The distinct first parts of all keys, up to the first slash. */
+  /** Lists the top-level folders: the distinct parts of all keys before the first slash. */
   folders(): Promise<string[]>;
   /** Removes an object; nothing happens when it is absent. */
   remove(key: string): Promise<void>;
   /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
   removeFolder(prefix: string): Promise<void>;
   /**
-   * Makes a segment's batches readable without its manifest. Only a store that encodes segments has this method. `key`
-   * has no suffix. Resolves with the size of the batches, or with null if the segment's other objects suggest that it
-   * is not encoded.
+   * Makes the batches of a compressed or encrypted segment readable without its manifest. `key` has no suffix. Resolves
+   * with the decoded size of the batches, or with null if the segment appears to be plain. Only stores that can encode
+   * segments need this method.
    */
   openWithoutManifest?(key: string): Promise<number | null>;
 }
 
-/** Whether a store has an object, readable or not. `range` limits what is read. Throws StoreError. */
+/**
+ * Whether an object exists, even if it cannot be decoded. The check reads the object, or only `range` if that is given.
+ * Throws StoreError.
+ */
 export async function hasObject(store: ObjectStore, key: string, range?: ObjectRange): Promise<boolean> {
   try {
     return await getIfPresent(store, key, range) !== null;
@@ -96,7 +102,7 @@ export function contentOf(bytes: Uint8Array): ObjectContent {
   };
 }
 
-/** An object's content; null when there is none. Throws StoreError. */
+/** Reads an object or a range of it. Returns null if the object does not exist. Throws StoreError. */
 export async function getIfPresent(
   store: ObjectStore,
   key: string,

@@ -15,7 +15,7 @@ import type { BucketSettings } from "../s3/open_bucket.ts";
 
 const KEY_PAIRS = "rsm.config.encryption.key.pairs";
 
-/** Its `url` may also be `file:///FOLDER`. */
+/** The settings of remote storage. Besides an S3 URL, `url` may be `file:///FOLDER`. */
 export interface StoreSettings extends BucketSettings {
   /** The PEM file with further certificate authorities for the endpoint. */
   readonly caFile: string | null;
@@ -26,8 +26,8 @@ export interface StoreSettings extends BucketSettings {
 }
 
 /**
- * A node that writes passes its `logger` to report housekeeping failures. Other callers pass null and do no
- * housekeeping.
+ * Opens the configured store. A node that writes passes a `logger`, which enables the cleanup of unfinished uploads and
+ * receives its failures. Other callers pass null.
  */
 export async function openStore(
   settings: StoreSettings,

@@ -10,8 +10,8 @@ import type { Disk, DiskFile } from "../../platform/disk.ts";
 /** The maximum fraction of the free space that the cache takes. */
 const PART_OF_SPACE = 1 / 4;
 /**
- * The maximum bytes of entries that wait to be written. Further entries are not cached, because they would fill the
- * memory.
+ * The maximum total size of the entries that wait to be written to the cache file. Further entries are not cached, so
+ * that they cannot fill the memory.
  */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 const MAX_ENTRIES = 20_000;
@@ -31,23 +31,23 @@ export interface ReadCacheParts {
 
 export class ReadCache {
   readonly #parts: ReadCacheParts;
-  /** The oldest first. */
+  /** The cache entries by name, oldest first. */
   readonly #entries = new Map<string, Entry>();
   #file: DiskFile | null = null;
   /** Where the next entry is written. */
   #end = 0;
   #waitingBytes = 0;
   #isOff = false;
-  /** Settles when all is written. */
+  /** Resolves when all queued writes to the cache file are done. */
   #written: Promise<void>;
 
-  /** Removes the file of an earlier process. */
+  /** Creates an empty cache, and removes the cache file of an earlier process. */
   constructor(parts: ReadCacheParts) {
     this.#parts = parts;
     this.#written = this.#try(() => parts.disk.removeAside(parts.path));
   }
 
-  /** The entry with this name, in `into` if given; null when it was evicted. */
+  /** Reads the entry `name`, into `into` if that is given. Returns null if the entry is not cached. */
   async get(name: string, into?: Uint8Array): Promise<Uint8Array | null> {
     const entry = this.#entries.get(name);
     const file = this.#file;
@@ -59,7 +59,7 @@ export class ReadCache {
     return got === bytes.length && this.#entries.get(name) === entry ? bytes : null;
   }
 
-  /** Caches `bytes` once they are written to the file. They must not change until `onDone` is called. */
+  /** Queues `bytes` to be written to the cache. The caller must not change them until `onDone` is called. */
   add(name: string, bytes: Uint8Array, onDone = () => {}): void {
     if (this.#isOff || this.#waitingBytes + bytes.length > MAX_WAITING_BYTES) return onDone();
     this.#waitingBytes += bytes.length;
@@ -116,7 +116,7 @@ export class ReadCache {
     for (const [name, entry] of this.#entries) if (isGone(entry)) this.#entries.delete(name);
   }
 
-  /** Never rejects. */
+  /** Runs a disk operation. If it fails, disables the cache instead of rejecting. */
   async #try(task: () => Promise<void>): Promise<void> {
     if (this.#isOff) return;
     try {

@@ -38,7 +38,7 @@ export class StoreLayer implements ObjectStore {
   }
 }
 
-/** The store of another cluster: writes and removals do nothing. */
+/** A read-only view of another cluster's store. Writes and removals are silently ignored. */
 export class ReadOnlyStore extends StoreLayer {
   override async put(): Promise<void> {}
 

@@ -18,7 +18,7 @@ export class StoreNote {
   #url: string | null;
   #terms: readonly string[];
 
-  /** The note in a data directory. Throws `DiskError`. */
+  /** Reads the recorded remote storage location and history from a data directory. Throws `DiskError`. */
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.path = join(directory, ".sluice_remote_storage");
@@ -31,12 +31,12 @@ export class StoreNote {
     this.#terms = terms.filter(isTerm);
   }
 
-  /** Null for a node that has not used remote storage. */
+  /** The URL of the remote storage that this node last used; null if it has never used any. */
   get url(): string | null {
     return this.#url;
   }
 
-  /** The history that the logs of this node depend on. */
+  /** The terms of the cluster history that this node's logs depend on. */
   get terms(): readonly string[] {
     return this.#terms;
   }
@@ -46,7 +46,10 @@ export class StoreNote {
     return this.#writtenFrom !== this.#directory;
   }
 
-  /** With `hasWritten`, this directory is the node's own from now on. Throws `DiskError`. */
+  /**
+   * Saves the terms of the cluster's history. With `hasWritten`, also records this directory as the one from which the
+   * node writes to the store. Throws `DiskError`.
+   */
   async writeTerms(
     terms: readonly string[],
     { hasWritten }: { readonly hasWritten: boolean },
@@ -58,7 +61,7 @@ export class StoreNote {
     this.#writtenFrom = from;
   }
 
-  /** Resolves when the note survives a crash. */
+  /** Saves the URL of the remote storage, and resolves when it is durable. */
   async write(url: string): Promise<void> {
     if (url === this.#url) return;
     await this.#disk.writeFileAtomic(this.path, encodeUtf8(url));

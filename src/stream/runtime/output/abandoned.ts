@@ -10,7 +10,10 @@ import { uuidFromRandom } from "../../../core/bytes/uuid.ts";
 import type { Random } from "../../../platform/platform.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 
-/** The transaction timeout to register, in milliseconds; the id is not used again. */
+/**
+ * The transaction timeout that is sent when a dead instance's transaction is aborted, in milliseconds. Its value does
+ * not matter, because that transactional id is never used again.
+ */
 const TIMEOUT_MS = 60_000;
 
 /** A transactional id for a new session of an application. */
@@ -23,7 +26,8 @@ export interface Generation {
   /** The transactional ids of the generation's members. */
   readonly living: ReadonlySet<string>;
   /**
-   * Returns false once the next generation has begun. The leader of that generation then aborts the old transactions.
+   * Returns false once the group has moved to a newer generation. The newer generation's leader then takes over
+   * aborting abandoned transactions.
    */
   readonly isCurrent: () => boolean;
 }
@@ -48,7 +52,8 @@ async function endAll(
   applicationId: string,
   { living, isCurrent }: Generation,
 ): Promise<void> {
-  // Compares the length too, because the ids of "orders-eu" have the same prefix as those of "orders" but are longer.
+  // Recognizes this application's transactional ids by prefix and length. The prefix is not enough: the ids of
+  // application "orders-eu" also begin with "orders-".
   const { length } = newTransactionalId(applicationId, cluster.options.random);
   for (const { transactionalId } of await listTransactions(cluster, { states: ["Ongoing"] })) {
     const isOurs = transactionalId.startsWith(`${applicationId}-`) && transactionalId.length === length;

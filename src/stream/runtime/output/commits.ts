@@ -25,7 +25,10 @@ export class Commits {
   readonly #repartitions: ReadonlySet<string>;
   #dueMs: number;
   #purgeDueMs: number;
-  /** Whether commits wait for the end of a rebalance: a refused commit would end the session. */
+  /**
+   * Whether commits are paused until a rebalance ends. The coordinator could reject a commit during the rebalance, and
+   * that would end the session.
+   */
   isHeld = false;
 
   constructor(parts: CommitsParts) {
@@ -42,7 +45,10 @@ export class Commits {
     if (!this.isHeld && this.#nowMs() >= this.#dueMs) await this.run();
   }
 
-  /** Throws when the commit is rejected. The tasks and their stores are then ahead of the committed offsets. */
+  /**
+   * Flushes all tasks and commits their progress. Throws if the commit is rejected; the tasks and their stores are then
+   * ahead of the committed offsets.
+   */
   async run(): Promise<void> {
     const { options, outbox, writer, tasks } = this.#parts;
     const running = tasks.ready();
@@ -51,9 +57,8 @@ export class Commits {
     const advanced = running.filter((one) => one.hasAdvanced);
     if (advanced.length > 0 || outbox.isUsed) {
       outbox.isUsed = false;
-      // Timers may send records although no offset has advanced. The offsets of all tasks are then committed again,
-      // because the group checks membership only on an offset commit. This fences an instance that the group has
-      // removed.
+      // If timers sent records but no task has advanced, commits the unchanged offsets of all tasks. Only an offset
+      // commit makes the coordinator check group membership, which fences an instance that was removed from the group.
       const committing = advanced.length > 0 ? advanced : running;
       await writer.commit(committing.flatMap((one) => one.offsets()));
       for (const one of committing) one.onCommitted();
@@ -63,7 +68,10 @@ export class Commits {
     if (this.#nowMs() >= this.#purgeDueMs) this.#purge();
   }
 
-  /** The stores now hold exactly the committed state. */
+  /**
+   * Updates a task's changelog positions and writes a checkpoint if one is due. Call it right after a commit, when the
+   * stores hold exactly the committed state.
+   */
   async #checkpoint({ local, subtopology, task: { partition } }: RunningTask): Promise<void> {
     for (const { changelog: { topic } } of subtopology.stores) {
       const end = this.#parts.writer.endOf({ topic, partition });

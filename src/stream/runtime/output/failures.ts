@@ -7,7 +7,7 @@ import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Header, SinkRecord } from "../../records.ts";
 import type { Failure } from "../../task/task.ts";
 
-/** A record that the program could not process, when there is no dead-letter topic for it. */
+/** The error that ends the program when a record fails and no dead-letter topic is configured. */
 export class RecordFailure extends Error {
   override readonly name = "RecordFailure";
 
@@ -24,7 +24,7 @@ export class StuckError extends Error {
   override readonly name = "StuckError";
 }
 
-/** Errors with which brokers refuse the content of a batch. */
+/** The error codes with which a broker rejects the content of a batch. */
 const refusals: readonly number[] = [
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
@@ -32,7 +32,10 @@ const refusals: readonly number[] = [
   ErrorCode.INVALID_TIMESTAMP,
 ];
 
-/** Adds the `records` whose results were not committed to a broker's rejection; returns other errors unchanged. */
+/**
+ * If `error` is a broker's rejection of a batch, returns a `StuckError` that names the uncommitted source `records`.
+ * Returns other errors unchanged.
+ */
 export function withRecords(error: unknown, records: readonly string[]): unknown {
   if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
   return new StuckError(`a result of ${records.join(" or ")} was rejected: ${error.message}`);
@@ -42,9 +45,9 @@ export function withRecords(error: unknown, records: readonly string[]): unknown
 const MAX_TEXT_LENGTH = 8_192;
 
 /**
- * Builds a dead letter: the original record, with the reason in the headers that Kafka Streams uses (KIP-1034). If the
- * result does not `fit`, drops the stack trace, then the value, then the key and the original headers. The header
- * `omitted` reports the dropped parts.
+ * Builds a dead-letter record: the original record plus the error headers that Kafka Streams uses (KIP-1034). While
+ * `fits` returns false, it drops the stack trace, then the value, then the key and the original headers. The header
+ * `omitted` names the dropped record parts.
  */
 export function deadLetter(
   { topic, record, error }: Failure,

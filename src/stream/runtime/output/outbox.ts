@@ -17,7 +17,7 @@ export class Outbox {
   readonly #writer: Writer;
   readonly #waiting = new Deque<Waiting>();
   #sending: Promise<void> | null = null;
-  /** Whether anything was sent since this was last set to false. */
+  /** Set to true by every send. The commit code resets it, to detect whether there is new output to commit. */
   isUsed = false;
 
   constructor(cluster: Cluster, writer: Writer) {
@@ -43,7 +43,7 @@ export class Outbox {
     const partitionKey = record.partitionKey?.slice();
     this.#waiting.pushLast({ topic, record: { ...copyOfRecord(record), partitionKey } });
     this.#sending ??= this.#sendWaiting();
-    // `busy` reports the error.
+    // Prevents an unhandled rejection. The caller gets the error through `busy`.
     this.#sending.catch(() => {});
   }
 

@@ -33,10 +33,13 @@ export interface Writer {
   close(): Promise<void>;
 }
 
-/** Tasks send many small records. The linger may be long, because each commit flushes. */
+/**
+ * The producer settings for task output: large batches, because tasks send many small records. A long linger time is
+ * harmless, because each commit flushes.
+ */
 const PRODUCER_OPTIONS = { batchBytes: 131_072, lingerMs: 100, maxRequestBytes: MAX_RECORD_BYTES } as const;
 
-/** Follows the acknowledgements of a producer. */
+/** Tracks a producer's delivery reports: the first error, and the end offset of each partition. */
 class Deliveries {
   failure: Error | null = null;
   readonly #ends = new Map<string, number>();
@@ -49,7 +52,7 @@ class Deliveries {
   readonly endOf = (place: TopicPartition): number => this.#ends.get(keyOf(place)) ?? -1;
 }
 
-/** The group has removed this instance: others may already have its tasks. */
+/** Creates the error for an instance that was removed from its group. Other instances may already run its tasks. */
 export function removedFrom(groupId: string): BrokerError {
   return new BrokerError(`group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, "it has removed this instance");
 }
@@ -73,7 +76,8 @@ export async function exactlyOnceWriter(
     send: (topic, record) => producer.send(topic, record),
     async commit(offsets) {
       const { memberId, generationId } = consumer;
-      // A coordinator checks the membership only when the request names a member.
+      // Fails here if this instance has no generation. The coordinator would accept a commit that names no member,
+      // without checking membership.
       if (generationId === NO_GENERATION) throw removedFrom(groupId);
       await producer.sendOffsets({ groupId, memberId, generationId, groupInstanceId: null }, offsets);
       await producer.commit();

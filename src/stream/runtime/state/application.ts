@@ -24,12 +24,16 @@ export interface Remembered {
   /** All internal topics that the application has ever had. */
   readonly topics: readonly string[];
   readonly sortsKeys: boolean;
-  /** The start offsets of trimmed changelogs whose loss was accepted, by partition. */
+  /**
+   * The log start offsets, by partition, of changelogs that have lost records. The user has already accepted these
+   * losses.
+   */
   readonly trimmed: Readonly<Record<string, number>>;
 }
 
 /**
- * Returns null if the application has no such record. Throws {@link UsageError} for a record that Sluice did not write.
+ * Reads the record that an application keeps about its stores and topics. Returns null if there is none. Throws
+ * {@link UsageError} for a record that Sluice did not write.
  */
 export async function readApplication(cluster: Cluster, applicationId: string): Promise<Remembered | null> {
   const topic = applicationTopic(applicationId);
@@ -54,7 +58,7 @@ function parsed(text: string, topic: string): Remembered {
       stores.every(({ name }) => typeof name === "string");
     if (isValid) return { stores, topics, sortsKeys, trimmed: { ...trimmed } };
   } catch {
-    // Refused below.
+    // The error for an invalid record is thrown below.
   }
   throw new UsageError(
     `invalid record "${KEY}" in topic "${topic}"; expected the one that Sluice writes there`,
@@ -69,9 +73,9 @@ export class Application {
   readonly #cluster: Cluster;
   readonly #topology: Topology;
   readonly #isAccepted: boolean;
-  /** The internal topics of the program that the application has had. */
+  /** The program's internal topics that should already exist, because an earlier run used them. */
   #expected: readonly string[] = [];
-  /** The record to write once the program runs; null when there is nothing new. */
+  /** The updated application record, to be written once the program runs; null if nothing has changed. */
   #next: Remembered | null = null;
 
   /** With `isAccepted`, the checks only warn about a loss of state instead of throwing. */
@@ -90,8 +94,8 @@ export class Application {
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
     const stores = knownStores(this.#topology);
-    // Checks these topics before reading the record, because a new application writes its record before it creates
-    // them.
+    // Looks up the internal topics before reading the application record. A new application writes its record before it
+    // creates the topics, so this order never finds its topics without the record.
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
@@ -156,7 +160,10 @@ export class Application {
     this.#next = null;
   }
 
-  /** Store "eu-n" of application "shop" and store "n" of "shop-eu" have changelogs of the same name. */
+  /**
+   * Throws if `topic` belongs to another application. Names can collide: store "eu-n" of application "shop" and store
+   * "n" of application "shop-eu" have the same changelog name.
+   */
   async #checkOwner(topic: string): Promise<void> {
     const parts = topic.split("-");
     for (let count = 1; count <= parts.length - 2; count++) {
@@ -173,7 +180,10 @@ export class Application {
     }
   }
 
-  /** Resolves with the start offsets of the trimmed changelogs. */
+  /**
+   * Checks the existing changelogs for lost records and for a lost consumer group. Resolves with the start offsets of
+   * the changelogs whose first records were deleted.
+   */
   async #checkChangelogs(
     existing: readonly string[],
     former: Remembered | null,
@@ -223,7 +233,10 @@ export class Application {
     for (const note of [...conflicts, ...notes]) this.#cluster.options.logger.warn(note);
   }
 
-  /** An application without a record may have run before: without stores, or with an earlier release. */
+  /**
+   * Warns that `stores` start empty if the group already has committed offsets. An application without a record may
+   * have run before, without stores or with an earlier release.
+   */
   async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
     if (stores.length === 0 || !await hasPositions(this.#cluster, this.#topology.applicationId)) return;
     for (const note of storeChanges([], stores).notes) this.#cluster.options.logger.warn(note);

@@ -25,7 +25,7 @@ export class GlobalReader {
   readonly #cluster: Cluster;
   readonly #fetcher: Fetcher;
   readonly #options: GlobalReaderOptions;
-  /** The end offsets that the first read has yet to reach, by partition. */
+  /** The end offsets that the initial load has not reached yet, by partition. */
   readonly #missing = new Map<string, number>();
   /** How many partitions of each topic are read. */
   readonly #counts = new Map<string, number>();
@@ -33,7 +33,7 @@ export class GlobalReader {
   #isClosed = false;
 
   constructor(cluster: Cluster["options"], options: GlobalReaderOptions) {
-    // Uses a separate connection because of the long polls.
+    // Uses a separate connection, so that long polls do not delay other requests.
     this.#cluster = new Cluster(cluster);
     this.#options = options;
     this.#fetcher = new Fetcher(this.#cluster, {
@@ -50,7 +50,10 @@ export class GlobalReader {
     });
   }
 
-  /** Resolves when the tables have all records that were committed before the call, or when the reader is closed. */
+  /**
+   * Loads the global tables. Resolves when they have all records that were committed before the call, or when the
+   * reader is closed.
+   */
   async begin(globalTables: readonly GlobalTable[]): Promise<void> {
     for (const topic of new Set(globalTables.map(({ topic }) => topic))) {
       await this.#readNew(topic, await this.#cluster.topic(topic));
@@ -101,7 +104,7 @@ export class GlobalReader {
     }
   }
 
-  /** Returns false once the reader is closed. */
+  /** Fetches once and applies the records to the global tables. Returns false once the reader is closed. */
   async #readOnce(): Promise<boolean> {
     const fetched = await this.#fetcher.next();
     if (fetched === null) return false;

@@ -16,34 +16,43 @@ import { heldSubtopologies } from "../topics/upstream.ts";
 
 /** The minimum time between checkpoints, in milliseconds. */
 const CHECKPOINT_INTERVAL_MS = 2_000;
-/** The time between checkpoints is also at least this multiple of the last checkpoint's duration. */
+/** The pause between checkpoints is at least this many times the duration of the last checkpoint. */
 const CHECKPOINT_SPACING = 20;
-/** Changes when the format of the rows in a database changes: old databases are then rebuilt. */
+/**
+ * The version of the row format in local databases. Increase it when the format changes, so that old databases are
+ * rebuilt.
+ */
 const FORMAT = 1;
 const SUMMARY_TABLE = "summary";
 const SUMMARY_KEY = encodeUtf8("summary");
 
-/** Shared by all tasks and standby copies of a session. */
+/** The dependencies that all tasks and standby copies of a session share. */
 export interface StateParts {
   readonly cluster: Cluster;
   readonly topology: Topology;
   readonly memory: StateMemory;
-  /** Null where stores are in memory. */
+  /** The directory of the stores on disk; null if the stores are kept in memory. */
   readonly directory: StateDirectory | null;
   readonly limits: TopicLimits;
 }
 
 interface Checkpoint extends StateSummary {
-  /** The format, and the stores with their layouts and the ids of their changelogs. */
+  /**
+   * Identifies what the checkpoint belongs to: the format version, the stores, their layouts, and the topic ids of
+   * their changelogs.
+   */
   readonly identity: string;
   readonly positions: readonly (readonly [topic: string, offset: number])[];
-  /** In Unix milliseconds. */
+  /** When the checkpoint was written, in Unix milliseconds. */
   readonly writtenMs: number;
 }
 
 export class LocalState {
   readonly state: TaskState;
-  /** The next offset of each changelog, by topic. A changelog has no entry until the stores have a record from it. */
+  /**
+   * The next offset to read in each changelog, by topic. A changelog that has not been read or written yet has no
+   * entry.
+   */
   readonly positions = new Map<string, number>();
   readonly #parts: StateParts;
   readonly #subtopology: Subtopology;
@@ -126,8 +135,8 @@ export class LocalState {
   }
 
   /**
-   * The identity includes topic ids, because a topic gets a new id when it is recreated, and has a different id in each
-   * cluster.
+   * Returns the string that identifies this task's stores in a checkpoint. It includes the changelogs' topic ids, to
+   * detect a recreated topic or a different cluster.
    */
   async #identity(): Promise<string> {
     const stores: unknown[] = [];
@@ -150,7 +159,8 @@ export class LocalState {
       if (offset < starts[index]! || offset > ends[index]!) {
         return `${topic} no longer has offset ${offset}`;
       }
-      // Allows for one extra offset, because the marker of the last transaction comes after the position.
+      // Rejects an old checkpoint if the changelog has newer records, because tombstones may have been removed since
+      // then. One extra offset is allowed for the marker of the last transaction.
       if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
         return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
       }

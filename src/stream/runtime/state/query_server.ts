@@ -29,7 +29,9 @@ const RETRY_MS = 1_000;
  */
 const MAX_RESPONSE_LENGTH = 300_000;
 
-/** The retention is short, because responses contain rows of stores and nobody reads them later. */
+/**
+ * The configs of the query topic. Its retention is short, because responses contain store data and are read only once.
+ */
 const topicConfigs = [["cleanup.policy", "delete"], ["retention.ms", "60000"], [
   "segment.ms",
   "600000",
@@ -40,11 +42,11 @@ interface QueryParts {
   readonly instanceName: string;
   /** How many tasks a subtopology with stores has. */
   taskCountOf(subtopology: Subtopology): number;
-  /** Resolves with null while the stores cannot be read. */
+  /** Calls `read` while the stores hold only committed state. Resolves with null if the stores cannot be read now. */
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null>;
 }
 
-/** Creates the topic of queries; false when the user lacks the permission. */
+/** Creates the application's query topic if it is missing. Resolves with false if the user lacks the permission. */
 export async function prepareQueries(cluster: Cluster, applicationId: string): Promise<boolean> {
   const name = queriesTopic(applicationId);
   try {
@@ -97,7 +99,7 @@ export class QueryServer {
     if (!await prepareQueries(this.#cluster, applicationId)) return;
     const channel = await QueryChannel.open(this.#cluster, applicationId);
     while (!this.#isClosed) {
-      // Removes duplicates, because a client that had to wait has sent its query several times.
+      // Removes duplicate queries, because a client resends its query while it waits for a response.
       for (const [key, query] of new Map(await channel.receive("request/", POLL_MS))) {
         const response = await this.#parts.readCommitted((tasks, globals) =>
           this.#respond(query as StoreQuery, tasks, globals)
@@ -142,7 +144,10 @@ export class QueryServer {
   }
 }
 
-/** The text is used literally if the store has text keys, or if it does not parse as a JSON value of another type. */
+/**
+ * Converts the key text of a query into a key by parsing it as JSON. Uses the text as it is if the store has text keys
+ * or the text is not valid JSON.
+ */
 const keyOfJson: KeyOfText = (text, keys) => {
   if (keys.isText) return text;
   try {
@@ -152,7 +157,7 @@ const keyOfJson: KeyOfText = (text, keys) => {
   }
 };
 
-/** The first rows of all `stores` together, by partition. */
+/** Runs `query` on all `stores`, and keeps the first `limit` rows overall. Returns the rows grouped by partition. */
 function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) {
   const { limit, isTyped } = query;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_QUERY_ROWS) {
@@ -168,7 +173,8 @@ function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) 
   };
   const all = stores.flatMap(([partition, store]) => {
     const rows = scan(store, isTyped ? valueOfStored : keyOfJson);
-    // A key such as 42 may be a number or text in a store whose keys are JSON.
+    // If nothing was found, retries with the key as plain text. In a store with JSON keys, a query for 42 may mean the
+    // number or the string.
     const found = rows.length === 0 && !isTyped && query.key !== undefined && store.keys?.isJson
       ? scan(store, (text) => text)
       : rows;

@@ -17,7 +17,7 @@ const LOOK_AGAIN_MS = 20;
 
 export interface RestoreOptions {
   readonly partition: number;
-  /** Whether this instance still has the task. */
+  /** Returns whether the task is still assigned to this instance. The restore stops if it is not. */
   readonly isWanted: () => boolean;
 }
 
@@ -37,7 +37,7 @@ export async function restoreStores(
   return count;
 }
 
-/** The next committed records of a changelog. */
+/** Fetches the next committed records of a changelog partition, starting at `offset`. */
 export function fetchPiece(cluster: Cluster, place: TopicPartition, offset: number): Promise<FetchedRecords> {
   return fetchOnce(cluster, place, { offset, maxBytes: PIECE_BYTES, isolation: "read_committed" });
 }
@@ -49,20 +49,22 @@ async function restoreStore(
   { partition, isWanted }: RestoreOptions,
 ): Promise<number> {
   const place = { topic, partition };
-  // The end offset includes open transactions, so that the restore waits for them. The coordinator may have committed
-  // the former instance's last transaction while its marker is not yet in the changelog.
+  // Reads the end offset including open transactions, so that the restore waits for them. The previous owner's last
+  // transaction may already be committed, although its marker is not in the changelog yet.
   const end = (await findOffsets(cluster, [place], { timestamp: LATEST }))[0]!;
   const start = local.positions.get(topic) ??
     (await findOffsets(cluster, [place], { timestamp: EARLIEST }))[0]!;
   if (start > end) {
-    // The next session will have no local copy, so it reads the topic from its start.
+    // The local copy is ahead of the changelog, so this session fails. The next session discards the copy and restores
+    // from the start of the changelog.
     throw new BrokerError(
       `restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
       `it ends at ${end}, so the standby copy has records that the changelog has lost`,
     );
   }
-  // Checks again here, because the changelog may have been trimmed after the check at program start.
+  // Warns if the changelog has lost its first records. The startup check also looks for this, but the records may have
+  // been deleted since then.
   if (start > 0 && retentionMs === null && !local.positions.has(topic)) {
     cluster.options.logger.warn(`store "${name}" may lack rows`, {
       reason: `records were deleted from changelog ${topic}-${partition} before offset ${start}`,

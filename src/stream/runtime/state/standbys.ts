@@ -24,7 +24,7 @@ const INTERVAL_MS = 500;
 /** How long to wait for the leader of a changelog, in milliseconds. */
 const LOOK_TIMEOUT_MS = 1_000;
 
-/** A partition of a changelog that is followed. */
+/** A changelog partition that a standby copy reads. */
 interface Changelog extends TopicPartition {
   readonly copy: Following;
   /** The store that is restored from this changelog. */
@@ -39,7 +39,7 @@ interface Following {
   readonly partition: number;
   readonly local: LocalState;
   readonly changelogs: Changelog[];
-  /** Whether the ends of its changelogs are known. */
+  /** Whether the end offsets of the copy's changelogs have been looked up. */
   hasLooked: boolean;
   hasCaughtUp: boolean;
 }
@@ -56,12 +56,12 @@ interface StandbysParts extends StateParts {
 export class Standbys {
   readonly #parts: StandbysParts;
   readonly #cluster: Cluster;
-  /** By the names of their tasks. */
+  /** The standby copies, by task name. */
   readonly #copies = new Map<string, Following>();
   #plan: StandbyPlan = { copies: [], moving: [] };
   /** The tasks whose copies did not fit into memory or could not be read. */
   readonly #refused = new Set<string>();
-  /** The tasks whose copies the group's leader knows to be up to date. */
+  /** The tasks whose standby copies were reported to the group leader as up to date. */
   #reported: ReadonlySet<string> = new Set();
   #isRestoring = false;
   #isClosed = false;
@@ -92,12 +92,15 @@ export class Standbys {
     return Object.fromEntries([...this.#copies.values()].map((copy) => [copy.name, lagOf(copy)]));
   }
 
-  /** True once the session has ended, which also ends its copies. */
+  /** True once the session has ended and the standby copies are closed. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** Returns the copy for a task that starts here, and stops following it. */
+  /**
+   * Hands over the standby state of a task that now starts on this instance, and stops updating it. Returns null if
+   * there is no copy.
+   */
   take(name: string): LocalState | null {
     const copy = this.#copies.get(name);
     this.#copies.delete(name);
@@ -159,8 +162,8 @@ export class Standbys {
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
-      // Also fetches if the end offset is before the position. This means lost records or an open transaction, and the
-      // fetch shows which.
+      // Also fetches if the copy's position is beyond the end offset. The cause is either lost records or an open
+      // transaction, and the fetch result shows which.
       if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
@@ -169,7 +172,10 @@ export class Standbys {
     return hasMore;
   }
 
-  /** Returns the changelogs that have a leader, so that they need not wait for those without a leader. */
+  /**
+   * Returns only the changelogs whose partition has a leader, so that a partition without a leader does not block the
+   * others.
+   */
   async #withLeader(changelogs: readonly Changelog[]): Promise<readonly Changelog[]> {
     const hasLeader = ({ topic, partition }: Changelog) =>
       (this.#cluster.known(topic)?.partitions[partition]?.leaderId ?? -1) >= 0;
@@ -200,7 +206,10 @@ export class Standbys {
     await this.#followTime([...new Set(changelogs.map(({ copy }) => copy))]);
   }
 
-  /** Follows the task's time, which may be held back, so that rows never expire earlier in a copy than in the task. */
+  /**
+   * Loads the time limit that each active task has committed into its standby copy. Rows then never expire earlier in
+   * the copy than in the task.
+   */
   async #followTime(copies: readonly Following[]): Promise<void> {
     for (const { subtopology, partition, local, changelogs } of copies) {
       if (!local.state.isTimeHeld) continue;
@@ -210,7 +219,9 @@ export class Standbys {
     }
   }
 
-  /** Whether there is more to read. */
+  /**
+   * Fetches once from a changelog and applies the records to its standby copy. Returns whether there is more to read.
+   */
   async #readPiece(changelog: Changelog): Promise<boolean> {
     const { copy, end, store, topic } = changelog;
     const fetched = await this.#fetch(changelog);
@@ -246,7 +257,10 @@ export class Standbys {
     if (this.#copies.get(copy.name) === copy) this.#refuse(copy, error.message);
   }
 
-  /** Null when the next offset is out of range: the copy starts again. */
+  /**
+   * Fetches the next records of a changelog. If the offset is out of range, recreates the standby copy and returns
+   * null.
+   */
   async #fetch(changelog: Changelog): Promise<FetchedRecords | null> {
     try {
       return await fetchPiece(this.#cluster, changelog, positionOf(changelog)!);
@@ -284,7 +298,10 @@ export class Standbys {
     if (!isKnown && moving.every((name) => this.#isReady(name))) this.#parts.onReady();
   }
 
-  /** Drops the last copy when tasks need its memory. */
+  /**
+   * Drops the most recently added standby copy to free memory for active tasks. Returns false if no copy can be
+   * dropped.
+   */
   #giveWay(): boolean {
     const last = [...this.#copies.values()].at(-1);
     if (this.#isRestoring || last === undefined) return false;

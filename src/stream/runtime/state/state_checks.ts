@@ -1,4 +1,4 @@
-/** Checks that the stores and the positions of an application still belong together, and to this application. */
+/** Checks that an application's stores are still consistent with its committed offsets and changelogs. */
 
 import { topicConfigValues } from "../../../client/admin/configs.ts";
 import { createTopics } from "../../../client/admin/topics.ts";
@@ -20,8 +20,8 @@ export async function hasPositions(cluster: Cluster, groupId: string): Promise<b
 }
 
 /**
- * Returns the `unknown` topics that were deleted. Returns none if the group has no committed offsets, because a first
- * start may not have created the topics yet.
+ * Returns the topics in `unknown` that were really deleted. Returns none if the group has no committed offsets, because
+ * on a first start the topics may not exist yet.
  */
 export async function lostTopics(
   cluster: Cluster,
@@ -29,7 +29,8 @@ export async function lostTopics(
   unknown: readonly string[],
 ): Promise<string[]> {
   if (unknown.length === 0 || !await hasPositions(cluster, groupId)) return [];
-  // Checks with the controller, because the metadata of a broker may be stale.
+  // Asks the controller whether the topics exist, with a validate-only CreateTopics request. A broker's metadata may be
+  // stale.
   const trials = unknown.map((name) => ({ name, partitions: 1, replicationFactor: 1, configs: [] }));
   const results = await createTopics(cluster, trials, { validateOnly: true });
   return results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ name }) => name);
@@ -46,7 +47,8 @@ export async function hasLostGroup(
   const isGone = async () => (await admin.describe()).state === DEAD;
   if (!await isGone()) return false;
   for (const topic of changelogs) {
-    // Checks the group again, because another instance may have started and written that record in the meantime.
+    // Checks the group again after finding a changelog record, because another instance may have just started and
+    // written it.
     if (await hasCommittedRecord(cluster, topic)) return await isGone();
   }
   return false;
@@ -67,7 +69,10 @@ async function hasCommittedRecord(cluster: Cluster, topic: string): Promise<bool
   return false;
 }
 
-/** Warns of changelogs from which retention deletes rows that their stores keep forever. */
+/**
+ * Warns about changelogs whose cleanup policy includes "delete" although their stores keep rows forever. Retention
+ * would delete such rows.
+ */
 export async function warnOfRetention(cluster: Cluster, changelogs: readonly Changelog[]): Promise<void> {
   const topics = changelogs.filter(({ retentionMs }) => retentionMs === null).map(({ topic }) => topic);
   for (const [topic, policy] of await topicConfigValues(cluster, topics, "cleanup.policy")) {
@@ -79,8 +84,8 @@ export async function warnOfRetention(cluster: Cluster, changelogs: readonly Cha
 }
 
 /**
- * Returns the non-zero start offsets, by partition, of changelogs whose stores keep rows forever. Compaction never
- * moves a start offset.
+ * Finds changelog partitions that have lost records, and returns their start offsets. It checks only changelogs that
+ * should be purely compacted. Compaction never moves the start offset, so a value above 0 means a loss.
  */
 export async function trimmedStarts(
   cluster: Cluster,

@@ -10,7 +10,7 @@ import { type DirectoryLock, type Disk, DiskError } from "../../../platform/disk
 
 /** The maximum number of instances of one application that share a root. */
 const MAX_INSTANCES = 1_000;
-/** The directories that an instance makes. No others are removed. */
+/** Matches the names of the directories that an instance creates. Cleanup never removes other directories. */
 const OWN_NAME = /^(\d+_\d+|global)$/;
 
 interface DirectoryParts {
@@ -30,7 +30,7 @@ function lockOf(disk: Disk, path: string): DirectoryLock | null {
   }
 }
 
-/** The id of an application may be "." or "../..". */
+/** Returns the directory of an application. Escapes a leading dot, because an application id may be "." or "../..". */
 const directoryOf = (root: string, applicationId: string) => `${root}/${applicationId.replace(/^\./, "%2E")}`;
 
 export class StateDirectory {
@@ -39,10 +39,13 @@ export class StateDirectory {
   readonly #lock: DirectoryLock;
   /** The databases in use, by name. Each promise resolves when its database is closed. */
   readonly #inUse = new Map<string, Promise<void>>();
-  /** Since when each directory has not been used, in milliseconds. */
+  /** For each unused task directory, the time in milliseconds when it was first found unused. */
   readonly #unusedSinceMs = new Map<string, number>();
 
-  /** Throws {@link DiskError} when the root cannot be written. */
+  /**
+   * Locks and returns the first free instance directory of an application. Throws {@link DiskError} if `root` is not
+   * writable.
+   */
   static take(root: string, applicationId: string, parts: DirectoryParts): StateDirectory {
     for (let number = 0; number < MAX_INSTANCES; number++) {
       const path = `${directoryOf(root, applicationId)}/${number}`;
@@ -72,8 +75,9 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the database of a task, once its last user has closed it. `problemOf` returns why its content is unusable, or
-   * null. An unusable or corrupt database is replaced by an empty one. Closing the database never rejects.
+   * Opens the database of a task, after waiting for its previous user to close it. `problemOf` returns why the content
+   * is unusable, or null. An unusable or corrupt database is replaced by an empty one. The returned database's `close`
+   * never rejects.
    */
   async open(name: string, problemOf: (database: Database) => Promise<string | null>): Promise<Database> {
     const before = this.#inUse.get(name);
@@ -98,7 +102,7 @@ export class StateDirectory {
     }
   }
 
-  /** Removes the directories of tasks that have been elsewhere for `delayMs`. */
+  /** Removes the directories of tasks that this instance has not used for `delayMs`. */
   async removeUnused(nowMs: number, delayMs: number): Promise<void> {
     const { disk } = this.#parts;
     for (const { name } of disk.exists(this.#path) ? disk.list(this.#path) : []) {
@@ -113,7 +117,7 @@ export class StateDirectory {
     }
   }
 
-  /** Resolves when all databases are closed. */
+  /** Waits until all databases are closed, then releases the directory lock. */
   async close(): Promise<void> {
     await Promise.all(this.#inUse.values());
     this.#lock.release();

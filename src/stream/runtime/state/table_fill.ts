@@ -15,7 +15,10 @@ import { fetchPiece } from "./restore.ts";
 interface FilledTable {
   readonly name: string;
   readonly input: Input;
-  /** This mark holds an offset, not a time. The changelog has the rows of the topic up to this offset. */
+  /**
+   * The source topic offset up to which the table's rows are in the changelog. It is stored in a `Mark`, whose `ms`
+   * field holds an offset here instead of a time.
+   */
   readonly logged: Mark;
 }
 
@@ -50,7 +53,7 @@ export class TableFill {
     const { name, input, logged } = table;
     const [start] = await findOffsets(this.#cluster, [input], { timestamp: EARLIEST });
     if (start! > Math.max(0, logged.ms)) await this.#warnOfLoss(table, start!);
-    // A topic that was deleted and created again may end before the position.
+    // Also looks up the end offset, because a recreated topic may end before the task's position.
     const [last] = await findOffsets(this.#cluster, [input], {
       timestamp: LATEST,
       isolation: "read_committed",
@@ -62,7 +65,10 @@ export class TableFill {
     logged.ms = Math.min(fetched.nextOffset, end);
   }
 
-  /** Records, before a commit, that the changelogs have everything that the task has read. */
+  /**
+   * Records that the changelogs contain all rows that the task has read. Called before a commit; does nothing until the
+   * fill is done.
+   */
   onFlush(): void {
     if (this.#isDone) { for (const { input, logged } of this.#tables) logged.ms = input.offset; }
   }

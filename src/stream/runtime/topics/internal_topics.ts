@@ -7,7 +7,7 @@ import { UsageError } from "../../../core/errors.ts";
 import { type Changelog, internalTopics, topicsRead, type Topology } from "../../graph/topology.ts";
 import { countPartitions, type PartitionCounts, taskCount } from "./partition_counts.ts";
 
-/** Added to the retention of windows and histories, because clocks differ. */
+/** Extra changelog retention for windowed and versioned stores, to allow for clock differences. */
 const EXTRA_RETENTION_MS = 86_400_000;
 
 /** The default of `max.message.bytes`. */
@@ -15,7 +15,10 @@ const DEFAULT_MESSAGE_BYTES = 1_048_588;
 
 type Configs = NewTopic["configs"];
 
-/** Records are deleted only after they are processed. */
+/**
+ * The configs of repartition topics. Retention is unlimited, because the application deletes records itself after
+ * processing them.
+ */
 const repartitionConfigs: Configs = [
   ["cleanup.policy", "delete"],
   ["retention.ms", "-1"],
@@ -39,8 +42,9 @@ function changelogConfigs({ retentionMs, historyMs }: Changelog): Configs {
 }
 
 /**
- * Creates the missing topics, and resolves with the partition counts of all sources. Throws `UsageError` when a source
- * is missing or an existing topic does not fit the program. `checkMissing` may reject before anything is created.
+ * Creates the missing internal topics, and resolves with the partition counts of all sources. Throws `UsageError` if a
+ * source is missing or an existing topic does not fit the program. `checkMissing` is called first; if it rejects,
+ * nothing is created.
  */
 export async function prepareTopics(
   cluster: Cluster,
@@ -73,7 +77,10 @@ export async function prepareTopics(
   return counts;
 }
 
-/** Internal topics must accept records as large as the program's other topics do. */
+/**
+ * Raises `max.message.bytes` of new internal topics to the largest value among the program's sources and sinks, so that
+ * they accept the same records.
+ */
 async function withSizeOfSources(
   cluster: Cluster,
   topology: Topology,
@@ -100,14 +107,17 @@ async function countExisting(cluster: Cluster, topology: Topology): Promise<Part
     const found = cluster.known(topic);
     if (found !== undefined) counts.set(topic, found.partitions.length);
     else if (read.has(topic) && !internal.has(topic)) {
-      // A single request tells whether the topic is missing or the user may not see it.
+      // Requests the unknown topic on its own, so that the error says whether it is missing or access is denied.
       counts.set(topic, (await cluster.topic(topic)).partitions.length);
     }
   }
   return counts;
 }
 
-/** Other instances may create the same topics at the same time. */
+/**
+ * Creates the topics and waits until they are visible. It is not an error if another instance creates them at the same
+ * time.
+ */
 async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   if (topics.length === 0) return;
   await createMissingTopics(cluster, topics);

@@ -13,9 +13,9 @@ export function taskCount({ sources }: Subtopology, counts: PartitionCounts): nu
 }
 
 /**
- * Returns the partition counts of all sources. `existing` has the counts of existing topics. A repartition topic
- * without a count takes it from the topics that it is joined with, or else from its upstream sources. Throws
- * `UsageError` when joined topics have different counts.
+ * Returns the partition counts of all sources. `existing` has the counts of existing topics. A new repartition topic
+ * without an explicit count gets the count of the topics that it is joined with, or else of its upstream sources.
+ * Throws `UsageError` if joined topics have different counts.
  */
 export function countPartitions(topology: Topology, existing: PartitionCounts): PartitionCounts {
   const { subtopologies } = topology;
@@ -30,7 +30,7 @@ export function countPartitions(topology: Topology, existing: PartitionCounts): 
     }
   }
   const countOf = (topic: string) => counts.get(topic) ?? 0;
-  // Each round determines the count of at least those topics whose sources got their counts in the previous round.
+  // Propagates the partition counts downstream. Each round resolves at least one more level of repartition topics.
   for (let round = 0; round <= open.size; round++) {
     for (const [topic, writer] of open) {
       const joined = groups.find((group) => group.includes(topic)) ?? [];
@@ -44,7 +44,10 @@ export function countPartitions(topology: Topology, existing: PartitionCounts): 
   return counts;
 }
 
-/** Throws `UsageError` when joined topics differ. Ignores missing topics, which may come back. */
+/**
+ * Throws `UsageError` if joined topics have different partition counts. Ignores missing topics, because they may be
+ * recreated.
+ */
 export function checkJoined(topology: Topology, counts: PartitionCounts): void {
   for (const group of joinedIn(topology)) {
     const known = group.filter((topic) => counts.has(topic));

@@ -25,7 +25,7 @@ const hashes: Readonly<Record<string, (key: Uint8Array, count: number) => number
 };
 
 interface Examined {
-  /** The hashes that fit all keys so far. */
+  /** The names of the partitioner hashes that match the partitions of all keys examined so far. */
   names: readonly string[];
   keys: number;
 }

@@ -7,11 +7,14 @@ import type { ProducerOptions } from "../../../client/producer/options.ts";
 import { UsageError } from "../../../core/errors.ts";
 import type { SinkRecord } from "../../records.ts";
 
-/** Without `max.request.size`, topics decide how large a record may be, up to this. */
+/**
+ * The default of `max.request.size` for stream programs. It is high, so that each topic's own limit normally decides
+ * the maximum record size.
+ */
 export const MAX_RECORD_BYTES = 104_857_600;
 /** The maximum overhead of a batch with one record, beyond the bytes that `recordBytes` counts. */
 const BATCH_BYTES = 61;
-/** The maximum overhead beyond the key and the value of a row. */
+/** The maximum number of bytes that a changelog record needs in addition to the row's key and value. */
 const ROW_BYTES = 128;
 const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
 
@@ -21,7 +24,10 @@ type Values = ReadonlyMap<string, string>;
 
 export class TopicLimits {
   readonly #maxRequestBytes: number;
-  /** A topic's limit is for compressed batches. */
+  /**
+   * Whether the producer compresses. If so, records are not checked against `max.message.bytes`, because that limit
+   * applies to the compressed batch.
+   */
   readonly #isCompressed: boolean;
   #messageBytes = new Map<string, number>();
   #compacted = new Set<string>();

@@ -1,4 +1,7 @@
-/** Finds the subtopologies that write the repartition topics of others, and so hold back their time. */
+/**
+ * Returns the subtopologies that write the repartition topics that a given subtopology reads. Their progress limits its
+ * stream time.
+ */
 
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 
@@ -15,8 +18,8 @@ function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<
 }
 
 /**
- * The subtopologies whose time this subtopology follows. Subtopologies in a cycle, as in a foreign-key join, are
- * excluded, because they would wait for each other.
+ * Returns the upstream subtopologies that limit the stream time of `subtopology`. Subtopologies that form a cycle with
+ * it, as in a foreign-key join, are excluded, because they would wait for each other.
  */
 export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtopology[] {
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));
@@ -28,8 +31,8 @@ export function usesTime({ stores, nodes }: Subtopology): boolean {
 }
 
 /**
- * The subtopologies whose time follows other subtopologies. These are the subtopologies that use time after a
- * repartition, and everything upstream of them.
+ * Returns the subtopologies whose stream time is limited by upstream progress. Such a subtopology reads a repartition
+ * topic, and either uses stream time or feeds a subtopology that does.
  */
 export function heldSubtopologies(topology: Topology): ReadonlySet<Subtopology> {
   const concerned = topology.subtopologies.filter(usesTime).flatMap((

@@ -19,7 +19,7 @@ import { madeBefore, passMade } from "../tables.ts";
 export interface ForeignKeyJoin {
   readonly foreignKeyOf: (value: unknown, key: unknown) => unknown;
   readonly join: Joiner;
-  /** Whether rows that reference no row are passed on, too. */
+  /** Whether this is a left join, which also emits left rows that reference no existing row. */
   readonly isLeft: boolean;
 }
 
@@ -81,7 +81,10 @@ export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (tas
   });
 };
 
-/** Joins each response with the row that it is for, unless the response is stale. */
+/**
+ * Joins each subscription response with its left row. Drops the response if the left row has changed since it
+ * subscribed.
+ */
 export const joiningAnswers =
   (view: View, { join, isLeft }: ForeignKeyJoin, valueSerde: AnySerde): MakeStep => (task, next) => {
     const look = view.open(task);

@@ -10,14 +10,17 @@ import type { TaskParts } from "../../task/task_parts.ts";
 // deno-lint-ignore no-explicit-any -- The types are those of the streams that are joined.
 export type Joiner = (left: any, right: any, key: any) => unknown;
 
-/** One of the two streams. */
+/** One side of a stream-stream join. */
 export interface JoinSide {
   readonly isLeft: boolean;
   /** The records of this side, which the other side looks up. */
   readonly store: StoreSpec<TimeStore<unknown, unknown>>;
   /** The records of this side that have no match yet; null if the join does not need them. */
   readonly unmatched: StoreSpec<TimeStore<unknown, unknown[]>> | null;
-  /** How much earlier and later than a record of this side a match may be. */
+  /**
+   * How many milliseconds a matching record may be earlier than a record of this side. `afterMs` is how much later it
+   * may be.
+   */
   readonly beforeMs: number;
   readonly afterMs: number;
 }
@@ -59,9 +62,9 @@ function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatch
 }
 
 /**
- * Passes on the records that can no longer get a match. On each side, the search stops at the first record that must
- * still wait. As in Kafka Streams, the next search is due when that record's wait is over. This saves searches but
- * delays some records a little.
+ * Returns a function that emits the unmatched records whose join window has closed. On each side, the scan stops at the
+ * first record whose window is still open. As in Kafka Streams, the next scan runs only when that window closes. This
+ * saves scans, but delays some records slightly.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {
   const due = task.mark(`${join.left.store.name}.due`);
@@ -82,7 +85,7 @@ function releasing(join: StreamJoin, task: TaskParts, next: Step) {
   };
 }
 
-/** Passes on all records that can no longer get a match, when the time has advanced without a record. */
+/** Emits all unmatched records whose join window has closed. Called when stream time advances without a record. */
 function releaseAll(join: StreamJoin, task: TaskParts, { nowMs, next }: { nowMs: number; next: Step }): void {
   for (const side of [join.right, join.left]) {
     if (side.unmatched === null) continue;
@@ -110,7 +113,7 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
   const ownUnmatched = side.unmatched && task.store(side.unmatched);
   const othersUnmatched = other.unmatched && task.store(other.unmatched);
   const observed = task.time(`${join.left.store.name}.time`);
-  // When the joiner throws for one pair, the others are still joined.
+  // Guards each pair separately, so that the other pairs are still joined if the joiner throws for one.
   const each = task.guarded((key, pair, timestamp, headers) => {
     const [left, right] = pair as ReturnType<typeof pairOf>;
     next(key, settled(join.join(left, right, key), "join") ?? null, timestamp, headers);

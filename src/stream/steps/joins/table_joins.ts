@@ -1,4 +1,4 @@
-/** Joins with tables: for each record or change, the row of the same key. */
+/** The options of a stream-table join, which looks up a table row for each record. */
 
 import { changeStep, type View } from "../../dsl/parts.ts";
 import type { MakeStep } from "../../graph/node.ts";
@@ -12,7 +12,7 @@ export interface StreamTableJoin {
   readonly join: Joiner;
   /** Whether records without a matching row are passed on, too. */
   readonly isLeft: boolean;
-  /** Which row belongs to a record. */
+  /** Returns the key of the table row to look up for a record. */
   readonly keyOf: (value: unknown, key: unknown) => unknown;
 }
 
@@ -31,7 +31,9 @@ export const joiningRows =
 
 export interface TableJoin {
   readonly join: Joiner;
-  /** Which tables may lack a row. */
+  /**
+   * Which tables may lack a row for a key: "none" for an inner join, "right" for a left join, "both" for an outer join.
+   */
   readonly mayLack: "none" | "right" | "both";
 }
 

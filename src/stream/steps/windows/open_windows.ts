@@ -19,7 +19,9 @@ export interface WindowState {
 }
 
 interface WindowForm {
-  /** The maximum distance between the time of a window's row and the window's last record. */
+  /**
+   * How far the last timestamp that a window covers lies after the time under which its row is stored, in milliseconds.
+   */
   readonly spanMs: number;
   readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
   /** Whether a result is timestamped with the window's end, as for sessions, instead of with its last record. */
@@ -31,13 +33,16 @@ interface OpenWindows {
   readonly observed: OperatorTime;
   /** Reports the current record as late. */
   readonly late: () => void;
-  /** Passes a result on. A failure of a later step does not stop the next results. */
+  /** Passes a result downstream. If a downstream step fails, the remaining results are still passed on. */
   readonly each: Step;
-  /** Passes on the last value of all windows whose last moment is before a time. */
+  /** Emits the final result of each window that ends before `beforeMs` and has not been emitted yet. */
   readonly close: (beforeMs: number, headers: readonly Header[]) => void;
 }
 
-/** Opens the windows of a task. The names of its marks are stored with its offsets. */
+/**
+ * Opens the window store of a task, and the saved times that track which windows are closed. The names of these times
+ * are committed with the task's offsets.
+ */
 export function openWindows(
   task: TaskParts,
   { store, member = 0 }: WindowState,

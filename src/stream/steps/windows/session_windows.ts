@@ -46,7 +46,8 @@ export const aggregatingSessions = (
       end = Math.max(end, session.time);
     }
     if (end >= closedMs) {
-      // No window changes when the record meets only one session, and that session already covers its timestamp.
+      // Removes the sessions that are merged into the new one. This is skipped if the session starts and ends at the
+      // record's timestamp, because its window then stays the same.
       for (const session of start === end ? [] : merged) {
         rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
         if (onClose) continue;

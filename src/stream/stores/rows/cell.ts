@@ -47,7 +47,9 @@ export class ValueCodec<V> {
     this.#store = store;
   }
 
-  /** Null for a removal. */
+  /**
+   * Serializes a value into the form that the store keeps. Returns null for null or undefined, which means a removal.
+   */
   heldOf(value: V | null): Held | null {
     if (value === null || value === undefined) return null;
     if (this.#serde === storedSerde) return Number.isFinite(value) ? value as number : storedText(value);
@@ -55,7 +57,10 @@ export class ValueCodec<V> {
     return new Uint8Array(this.#serde.serialize(value, this.#store));
   }
 
-  /** Null for a tombstone, and for null in JSON. Throws for bytes that the serde cannot read. */
+  /**
+   * Converts a changelog value into the form that the store keeps. Returns null for a tombstone or a JSON null. Throws
+   * if the serde cannot read the bytes.
+   */
   restored(bytes: Uint8Array | null): Held | null {
     if (bytes === null) return null;
     const isText = this.#serde === storedSerde || this.#serde === textSerde;

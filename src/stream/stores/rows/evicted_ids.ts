@@ -1,6 +1,6 @@
 /**
- * A Bloom filter of the rows that caches have evicted, so that a new key needs no look-up on disk. Its size is fixed,
- * so with too many rows it only becomes ineffective.
+ * A Bloom filter of the row ids that were evicted from caches. It avoids a disk look-up for a new key. Its size is
+ * fixed: with too many ids it saves fewer look-ups, but stays correct.
  */
 
 export class EvictedIds {
@@ -12,7 +12,10 @@ export class EvictedIds {
     this.#wordCount = Math.max(1, Math.floor(sizeBytes / 4));
   }
 
-  /** A number that distinguishes the ids of one table from those of other tables. */
+  /**
+   * Returns a new owner number. Each table uses its own number to keep its ids apart from those of other tables in the
+   * filter.
+   */
   newOwner(): number {
     return ++this.#lastOwner;
   }
@@ -22,7 +25,7 @@ export class EvictedIds {
     (this.#words ??= new Int32Array(this.#wordCount))[hash % this.#wordCount]! |= bitsOf(hash);
   }
 
-  /** False only for an id that was never added. */
+  /** Whether `id` may have been added. False means that it was certainly never added. */
   mayHave(owner: number, id: string): boolean {
     const hash = hashOf(owner, id);
     const bits = bitsOf(hash);
@@ -36,7 +39,7 @@ function hashOf(owner: number, id: string): number {
   return (hash ^ hash >>> 15) & 0x7fffffff;
 }
 
-/** Three bits of one word. */
+/** Returns the Bloom filter mask for a hash: up to three bits within one 32-bit word. */
 function bitsOf(hash: number): number {
   const mixed = Math.imul(hash, 0x85ebca6b);
   return 1 << (mixed >>> 27) | 1 << (mixed >>> 22) | 1 << (mixed >>> 17);

@@ -1,6 +1,6 @@
 /**
- * Keys of stores as text with one character per byte. Such text works as a map key, sorts like the bytes, and converts
- * back to them.
+ * Converts store keys to ids: strings with one character per key byte. An id works as a map key, sorts like the bytes,
+ * and can be converted back.
  */
 
 import { encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
@@ -9,7 +9,9 @@ import type { KeyForm } from "../../serdes/key_form.ts";
 import { type AnySerde, isOfJson, keyInForm, textSerde } from "../../serdes/serde.ts";
 import { roomFor } from "../../serdes/small_bytes.ts";
 
-/** The maximum number of arguments in one call. */
+/**
+ * The maximum number of bytes passed to one `String.fromCharCode` call, because engines limit the number of arguments.
+ */
 const PIECE_BYTES = 4_096;
 const [OPENING_BRACKET, OPENING_BRACE] = [0x5b, 0x7b];
 
@@ -62,12 +64,17 @@ export class KeyCodec<K> {
     return this.#last.id;
   }
 
-  /** The id of a key in a changelog. Throws for a windowed key, which can occur in the changelog of another program. */
+  /**
+   * Returns the id for the key of a changelog record. Throws for a windowed key, which means that a different program
+   * wrote the changelog.
+   */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;
-    // Checks only keys that may end in a timestamp. A timestamp begins with a zero byte, which is rare elsewhere.
+    // Validates only keys that may be windowed keys. Those contain a timestamp near the end, whose first byte is zero;
+    // other keys rarely have a zero there.
     if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
-    // The topic of a table has its keys as their producers wrote them.
+    // Normalizes object keys, because keys from a table's source topic have whatever property order their producers
+    // used.
     const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);
     return isObject && this.#form.isSorted
       ? this.idOf(this.#serde.deserialize(bytes, this.#store))

@@ -3,13 +3,16 @@
 import { TaskError } from "../../task/task_error.ts";
 import { EvictedIds } from "./evicted_ids.ts";
 
-/** A store needs more memory than the limit for all stores allows. The task ends, because it would lose rows. */
+/** Thrown when the stores exceed their shared memory limit. It ends the task, because continuing would lose rows. */
 export class StateMemoryError extends TaskError {
   override readonly name = "StateMemoryError";
 }
 
 export const DEFAULT_LIMIT_BYTES = 536_870_912;
-/** The process grows by several times this, because the runtime collects garbage late. */
+/**
+ * The default size limit of all store caches together. Process memory grows by several times this amount, because
+ * garbage collection runs late.
+ */
 export const DEFAULT_CACHE_BYTES = 6_291_456;
 
 /** The cached rows of a table on disk. */
@@ -22,7 +25,7 @@ interface Cache {
 export class StateMemory {
   readonly limitBytes: number;
   usedBytes = 0;
-  /** Frees memory of a standby; false when there is none. */
+  /** Called when the memory limit is reached, to drop a standby copy. Returns false if nothing could be freed. */
   onFull: () => boolean = () => false;
 
   readonly caches: Set<Cache> = new Set();

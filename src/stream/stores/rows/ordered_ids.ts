@@ -1,15 +1,17 @@
-/** Parts of the ids of rows, written so that ids sort by them. */
+/** Encodes numbers and keys as parts of row ids, so that string order of the ids gives the wanted row order. */
 
 /** The length of a number in an id. */
 export const NUMBER_LENGTH = 7;
 /** The length of the prefix that {@link prefixOf} adds. */
 export const PREFIX_LENGTH = 4;
-/** Sorts after all numbers. */
+/** A character that sorts after every encoded number, for the upper bound of a range scan. */
 export const AFTER_NUMBERS = "\xff";
 
 const WORD = 2 ** 32;
 
-/** Encodes an integer from 0 to 2^53; other numbers are replaced by the nearest such integer. */
+/**
+ * Encodes an integer from 0 to 2^53 as a string that sorts in numeric order. Numbers outside this range are clamped.
+ */
 export function idOfNumber(number: number): string {
   const bounded = Math.min(Math.max(0, number), Number.MAX_SAFE_INTEGER);
   const [high, low] = [Math.floor(bounded / WORD), bounded % WORD];
@@ -30,7 +32,10 @@ export function numberIn(id: string, at: number): number {
   return number;
 }
 
-/** The id of a key, prefixed with its length, so that no other key's rows begin with the result. */
+/**
+ * Returns the prefix for all rows of a key: the key's length, then its id. The length keeps the prefix from matching a
+ * longer key.
+ */
 export function prefixOf(keyId: string): string {
   const { length } = keyId;
   return String.fromCharCode(length >>> 24, length >>> 16 & 255, length >>> 8 & 255, length & 255) + keyId;

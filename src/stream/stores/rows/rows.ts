@@ -10,20 +10,22 @@ import { bytesOfId, idOfBytes } from "./key_codec.ts";
 import type { StateMemory } from "./memory.ts";
 import { SortedIds } from "./sorted_ids.ts";
 
-/** Writes a row to the changelog; null when it was removed. */
+/** Writes a row to the changelog. `value` is null if the row was removed. */
 export type LogRow = (id: string, value: Uint8Array | null, timestamp: number) => void;
 
 interface Entry {
   readonly id: string;
-  /** Null for a removal that the changelog or the table still lacks. */
+  /** The serialized value. Null marks a removal that has not been written to the changelog or the disk table yet. */
   held: Held | null;
   timestamp: number;
-  /** Whether the row's last change still has to be written to the changelog, and to the table. */
+  /**
+   * Whether the row's last change has yet to be written to the changelog. `isUnsaved` says the same for the disk table.
+   */
   isUnlogged: boolean;
   isUnsaved: boolean;
   /**
-   * Whether the changelog and the table may have an earlier value. If not, a row that is added and removed is never
-   * written.
+   * Whether the changelog may hold an earlier value of the row; `wasSaved` says the same for the disk table. If not, a
+   * row that is added and removed again needs no write.
    */
   wasLogged: boolean;
   wasSaved: boolean;
@@ -41,7 +43,7 @@ function newEntry(
 const ENTRY_BYTES = 160;
 /** A table with fewer rows than this is loaded completely when it is attached, so it needs no look-ups on disk. */
 const PRELOADED_ROWS = 5_000;
-/** A scan reads few rows first, because most callers want few. */
+/** The number of rows in the first page of a scan. It is small, because most callers need only a few rows. */
 const FIRST_PAGE_ROWS = 4;
 const MAX_PAGE_ROWS = 256;
 
@@ -101,7 +103,7 @@ export class Rows {
     this.#memory.trimCaches();
   }
 
-  /** The cell is valid until the next change. */
+  /** Returns the cell of a row, or null. The cell is valid only until the next change. */
   get(id: string): Cell | null {
     const entry = this.#entries.get(id);
     if (entry !== undefined) return entry.held === null ? null : entry as Cell;
@@ -117,7 +119,7 @@ export class Rows {
     return cell;
   }
 
-  /** Changes a row, also in the changelog. Null removes it. */
+  /** Sets a row and queues the change for the changelog. A null `held` removes the row. */
   put(id: string, held: Held | null, timestamp: number): void {
     const entry = this.#change(id, held, timestamp);
     if (!entry.isUnlogged) this.#unlogged.push(entry);
@@ -126,7 +128,7 @@ export class Rows {
     this.#memory.trimCaches();
   }
 
-  /** Changes a row, but not in the changelog. */
+  /** Sets a row without writing the change to the changelog. */
   set(id: string, held: Held | null, timestamp: number): void {
     const former = this.#entries.get(id);
     if (former?.isUnlogged) this.#log(former);
@@ -136,7 +138,10 @@ export class Rows {
     this.#memory.trimCaches();
   }
 
-  /** The rows from `from` up to but excluding `before`, which is null for the end. Rows may change meanwhile. */
+  /**
+   * Yields the rows with ids from `from` up to, but excluding, `before`. A null `before` means no upper bound. Rows may
+   * be changed during the iteration.
+   */
   *range(from: string, before: string | null): Generator<[id: string, cell: Cell]> {
     for (let limit = FIRST_PAGE_ROWS, isEnd = false; !isEnd;) {
       const page = this.#page(from, before, limit);
@@ -198,7 +203,7 @@ export class Rows {
     this.#memory.caches.delete(this);
   }
 
-  /** Whether the table certainly lacks a row that is not in memory. */
+  /** Whether a row that is not cached is certainly not on disk either, so that the look-up can be skipped. */
   #isMissing(id: string): boolean {
     return this.#isWhole || id === this.#missingId ||
       (this.#owner !== null && !this.#memory.evicted.mayHave(this.#owner, id));

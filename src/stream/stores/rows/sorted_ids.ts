@@ -1,4 +1,7 @@
-/** A sorted set of texts, in chunks, so that adding and removing one moves only a few others. */
+/**
+ * The usual number of ids per chunk. The sorted set is split into chunks, so that an insertion or removal moves only a
+ * few ids.
+ */
 
 import { partitionPoint } from "../../../core/collections/lists.ts";
 
@@ -8,7 +11,7 @@ const placeIn = (chunk: readonly string[], id: string) =>
   partitionPoint(chunk.length, (at) => chunk[at]! < id);
 
 export class SortedIds {
-  /** No chunk is empty. */
+  /** The ids in ascending order, split into chunks. No chunk is empty. */
   readonly #chunks: string[][] = [];
 
   constructor(ids: string[]) {
@@ -40,7 +43,7 @@ export class SortedIds {
     return chunk.slice(place, place + limit);
   }
 
-  /** The first chunk that does not end before an id. */
+  /** Returns the index of the first chunk whose last id is at or after `id`. */
   #chunkOf(id: string): number {
     const chunks = this.#chunks;
     return partitionPoint(chunks.length, (at) => chunks[at]![chunks[at]!.length - 1]! < id);

@@ -7,12 +7,15 @@ import type { GroupRunner } from "../../../broker/groups/group_runner.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { BatchBuilder } from "../../../records/batch_builder.ts";
 
-/** A batch is closed at about this size: `max.message.bytes` may not be much larger. */
+/**
+ * The approximate size at which a batch is finished. It is small, because `max.message.bytes` may be low when the batch
+ * is restored.
+ */
 const BATCH_BYTES = 256 * 1024;
 
 /**
- * A group that changes during the encoding appears in its old or its new state. In both cases, each of its offsets was
- * committed.
+ * Encodes all committed offsets of a coordinator as record batches. Groups may commit while this runs, so the result
+ * may mix older and newer offsets. Each of them was really committed.
  */
 export async function encodePositions(
   { shard }: Pick<GroupRunner, "shard">,

@@ -1,8 +1,7 @@
 /**
- * Removes from the metadata the secrets that someone with read access to the bucket must not see. Passwords in configs
- * are omitted because they belong to nodes that a rebuilt cluster does not have. Delegation tokens are omitted because
- * they expire anyway. The salted hashes of users (SCRAM) are kept; without them no client could log in to a rebuilt
- * cluster.
+ * Yields the metadata records without the secrets that a reader of the bucket must not see. Passwords in configs can be
+ * omitted, because they belong to nodes that a rebuilt cluster does not have. Delegation tokens can be omitted, because
+ * they expire anyway. SCRAM credentials (salted hashes) are kept, so that clients can log in to a rebuilt cluster.
  */
 
 import { baseName } from "../../../config/listeners/listener_prefix.ts";
@@ -15,7 +14,10 @@ export function* publicRecords(image: MetadataImage): Generator<MetadataRecordDr
   for (const record of snapshotRecords(image)) if (!isSecret(record)) yield record;
 }
 
-/** A broker config that is not in the table could contain anything, so it counts as a secret. */
+/**
+ * Whether a metadata record contains a secret. An unknown broker config counts as a secret, because it could contain
+ * anything.
+ */
 function isSecret({ type, data }: MetadataRecordDraft): boolean {
   if (type === "DelegationTokenRecord") return true;
   if (type !== "ConfigRecord" || data.resourceType !== ConfigResourceType.BROKER) return false;

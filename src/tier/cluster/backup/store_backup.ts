@@ -34,7 +34,7 @@ export interface StoreBackupParts {
   readonly logger: Logger;
 }
 
-/** How far the log of a coordinator was copied. */
+/** The backup state of one group coordinator: its stored versions, and its log end offset at the last backup. */
 interface CopiedPositions {
   readonly versions: StoredVersions;
   endOffset: number;
@@ -48,7 +48,7 @@ export class StoreBackup {
   #schemasEnd = 0;
   readonly #positions = new WeakMap<GroupRunner, CopiedPositions>();
   #ends = "";
-  /** Why the last copy failed; null when it did not. */
+  /** The error message of the last backup; null if it succeeded. */
   #reason: string | null = null;
   #timer: Timer;
   #isStopped = false;
@@ -108,8 +108,8 @@ export class StoreBackup {
   }
 
   /**
-   * Copies the log only up to the point where all transactions have ended, because another cluster could not end an
-   * open transaction.
+   * Backs up the schemas log up to its last stable offset. Open transactions are left out, because a rebuilt cluster
+   * could not end them.
    */
   async #copySchemas(): Promise<void> {
     const { broker, platform } = this.#parts;
@@ -124,11 +124,13 @@ export class StoreBackup {
   }
 
   /**
-   * Uses the format of Kafka's `replication-offset-checkpoint`, but with topic ids, because topic names can be reused.
+   * Backs up the end offsets of the partitions that this broker leads. The format is that of Kafka's
+   * `replication-offset-checkpoint`, but with topic ids, because names can be reused.
    */
   async #copyEnds(): Promise<void> {
     const { nodeId, clusterId, store, broker } = this.#parts;
-    // A stopping broker has given up its partitions, and would report that it has none.
+    // Skips the backup while the broker stops. It has given up its partitions, so it would overwrite the last backup
+    // with an empty list.
     if (this.#isStopped) return;
     const led = [...broker.partitions()].filter(({ isLeader }) => isLeader);
     const ends = led.map(({ topicId, index, log }) => `${topicId} ${index} ${log.highWatermark}`);
@@ -137,7 +139,7 @@ export class StoreBackup {
     this.#ends = ends.join();
   }
 
-  /** The committed offsets change only when their log changes. */
+  /** Backs up the committed offsets of a coordinator, unless its log end offset is unchanged since the last backup. */
   async #copyPositions(coordinator: GroupRunner): Promise<void> {
     const { partition, isLoaded } = coordinator;
     const { clusterId, platform } = this.#parts;
@@ -149,7 +151,7 @@ export class StoreBackup {
     }
     if (!isLoaded || endOffset === copied.endOffset) return;
     const bytes = await encodePositions(coordinator, platform);
-    // Groups may have been unloaded meanwhile.
+    // Drops the result if the coordinator was unloaded during the encoding, because groups may be missing from it.
     if (this.#isStopped || !coordinator.isLoaded) return;
     await copied.versions.put({ epoch: partition.state.leaderEpoch, offset: endOffset }, bytes);
     copied.endOffset = endOffset;

@@ -33,9 +33,9 @@ import { commitAppend, openStoppedLogs } from "../../../data_dir/stopped_logs.ts
 import { readStoppedImage } from "../../../data_dir/stopped_metadata.ts";
 import { CATALOGUE_TOPIC, cataloguePartitionOf, SegmentCatalogue } from "./segment_catalogue.ts";
 
-/** A stopped node. */
+/** The stopped node that is handed over to Apache Kafka. */
 export interface Handover {
-  /** All its directories, which the caller has locked. */
+  /** All data directories of the node. The caller must hold their locks. */
   readonly directories: readonly string[];
   readonly store: ObjectStore;
 }
@@ -48,12 +48,13 @@ interface Place {
   readonly directory: string;
 }
 
-/** A batch with this many catalogue records stays far below `max.message.bytes`. */
+/** The number of catalogue records per batch. This keeps a batch far below `max.message.bytes`. */
 const RECORDS_PER_BATCH = 100;
 
 /**
- * Resolves with the partitions that have stored segments. It may be repeated. Throws {@link UsageError} when the node
- * cannot be handed over, `StoreError`, `DiskError` and `DecodeError`.
+ * Prepares a stopped node's directories for Apache Kafka, and resolves with the partitions that have stored segments.
+ * It is safe to run again. Throws {@link UsageError} if the node cannot be handed over. Also throws `StoreError`,
+ * `DiskError` and `DecodeError`.
  */
 export async function handOver(node: Handover, platform: Platform): Promise<StoredPartition[]> {
   const image = await readStoppedImage(platform, node.directories);
@@ -68,12 +69,12 @@ export async function handOver(node: Handover, platform: Platform): Promise<Stor
     await logs.close({ brokerEpoch: logs.previousBrokerEpoch });
   }
   for (const { offline } of logs.logs()) if (offline !== null) throw offline;
-  // This must run after the logs are closed, because closing rewrites these files in Sluice's form.
+  // Extends the checkpoint files only after the logs are closed, because closing overwrites these files.
   await extendCheckpoints(places, platform.disk);
   return places.map(({ stored }) => stored);
 }
 
-/** Resolves with the topic of the catalogue. */
+/** Checks that the cluster can be handed over to Kafka. Resolves with the topic `__remote_log_metadata`. */
 async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<TopicImage> {
   if (image.brokers.size > 1) {
     throw new UsageError(
@@ -102,7 +103,7 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
   for (const { name, id } of image.topics.byName.values()) {
     if (!asksForTiering(topicConfigs(image, name))) continue;
     for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }), history)) {
-      // Rejects a faulty segment, because it would be treated as deleted.
+      // Fails if a manifest is unreadable, because Kafka would treat its segment as deleted.
       const [fault] = stored.faults;
       if (fault !== undefined) {
         throw new UsageError(`cannot hand over while a stored segment is unreadable: ${fault.join(": ")}`);
@@ -123,8 +124,8 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
 }
 
 /**
- * Requires the marker of a clean stop, because only then do the logs need no recovery. A directory that holds only
- * metadata has no such marker.
+ * Opens the logs of the directories that have a clean-shutdown marker, because only those need no recovery. Throws if
+ * there is none. A directory that holds only metadata never has the marker.
  */
 function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
@@ -143,7 +144,10 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
   );
 }
 
-/** Kafka's consumers could not pass a gap. */
+/**
+ * Finds the local log of a stored partition. Throws if offsets are missing from both the store and the log, because
+ * Kafka's consumers could not read past the gap.
+ */
 function placeOf(stored: StoredPartition, logs: LogManager): Place {
   const log = logOf(logs, stored.topic, stored.index);
   const beforeLog = { from: stored.endOffset, to: log.logStartOffset };
@@ -195,8 +199,8 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
 }
 
 /**
- * Extends the checkpoints back to the first stored record. In Kafka a log begins with that record, and a segment is
- * found by the leader epoch of an offset.
+ * Extends the leader epoch and log start offset checkpoints back to the first record in remote storage. Kafka expects
+ * the log to start there, and uses an offset's leader epoch to find its remote segment.
  */
 async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
   const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);
@@ -214,7 +218,7 @@ async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<
   }
 }
 
-/** The epochs of the stored records, then those of the log. */
+/** Returns the leader epochs of the records in remote storage, followed by those of the local log. */
 function allEpochs({ stored, log }: Place): LeaderEpochCache {
   const epochs = new LeaderEpochCache();
   for (const { segment, to } of stored.inForce) {

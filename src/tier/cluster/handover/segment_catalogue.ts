@@ -23,7 +23,9 @@ export const CATALOGUE_TOPIC = "__remote_log_metadata";
 /** A segment passes through these states in this order. Kafka reads only those that are COPY_FINISHED. */
 const State = { COPY_STARTED: 0, COPY_FINISHED: 1, DELETE_STARTED: 2, DELETE_FINISHED: 3 } as const;
 
-/** The records about segments, by their type. Type 2, the deletion of a partition, is of no concern here. */
+/**
+ * The record schemas of the catalogue, indexed by record type. Type 2, the deletion of a partition, is not needed here.
+ */
 const RECORD_TYPES: readonly Message[] = [
   remoteLogSegmentMetadataRecord,
   remoteLogSegmentMetadataUpdateRecord,
@@ -37,12 +39,16 @@ type SegmentEvent = Pick<
   "remoteLogSegmentId" | "brokerId" | "eventTimestampMs" | "remoteLogSegmentState"
 >;
 
-/** Which of `count` partitions of the catalogue has the segments of a partition. */
+/**
+ * Returns the partition of `__remote_log_metadata` that holds the segment records of a given partition. `count` is the
+ * partition count of that topic.
+ */
 export function cataloguePartitionOf({ topicId, index }: TieredPartition, count: number): number {
   const id = new Uint8Array(16);
   writeUuid(topicId, id);
   const words = new ByteReader(id);
-  // Computes Java's hash of each long, then Java's Objects.hash of the lower half, the upper half and the index.
+  // Reproduces Kafka's hash: Java's hash of each 64-bit half of the topic id, then Objects.hash of the lower half, the
+  // upper half and the partition index.
   const [upper, lower] = [words.readInt32() ^ words.readInt32(), words.readInt32() ^ words.readInt32()];
   const key = new ByteWriter(4);
   key.writeInt32([lower, upper, index].reduce((hash, part) => (Math.imul(hash, 31) + part) | 0, 1));
@@ -51,10 +57,10 @@ export function cataloguePartitionOf({ topicId, index }: TieredPartition, count:
 
 /** The state built from the records of the catalogue. */
 export class SegmentCatalogue {
-  /** The last event of each segment by its id, for each partition by `TOPICID/INDEX`. */
+  /** The last event of each segment. The outer key is `TOPICID/INDEX`, and the inner key is the segment id. */
   readonly #partitions = new Map<string, Map<string, SegmentEvent>>();
 
-  /** Takes the value of the next record. Throws DecodeError. */
+  /** Applies the value of one catalogue record. Throws DecodeError. */
   replay(value: Uint8Array): void {
     const reader = new ByteReader(value);
     const { apiKey, version } = readFrame(reader);

@@ -1,7 +1,7 @@
 /**
- * Writes a data directory from which a node continues a lost cluster. The metadata log begins with a snapshot, and each
- * partition begins where its stored records end. The file that marks a node's directory is written last, so that no
- * node starts from an incomplete directory.
+ * Writes a data directory from which a node can continue a lost cluster. The metadata log begins with a snapshot, and
+ * each partition's log begins where its stored records end. `meta.properties` is written last, so that no node starts
+ * from an incomplete directory.
  */
 
 import { logConfigOf } from "../../../broker/replica/log_configs.ts";
@@ -26,11 +26,14 @@ import type { StoredCluster } from "./stored_cluster.ts";
 export interface RebuildOptions {
   readonly directory: string;
   readonly nodeId: NodeId;
-  /** Whether no other node will join. */
+  /** True if this node will stay the only node of the rebuilt cluster. */
   readonly isAlone?: boolean;
 }
 
-/** Fills an empty directory. Resolves with the group offsets that it contains. Throws `DiskError`, `DecodeError`. */
+/**
+ * Rebuilds a node's data in an empty directory. Resolves with the group offsets that were restored. Throws `DiskError`
+ * and `DecodeError`.
+ */
 export async function rebuildDirectory(
   cluster: StoredCluster,
   platform: Platform,
@@ -96,7 +99,10 @@ function writePositions(
   });
 }
 
-/** The node is the only voter. It records its own endpoints once it is the leader. */
+/**
+ * Writes the initial metadata snapshot and quorum state, with this node as the only voter. Its endpoints are left
+ * empty, because the node records them once it is the leader.
+ */
 async function writeMetadata(
   cluster: StoredCluster,
   platform: Platform,

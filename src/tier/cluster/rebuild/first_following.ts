@@ -1,4 +1,4 @@
-/** Creates, on the first start, the data of a node that only reads the store of another cluster. */
+/** Sets up a read-only node, which serves the remote storage of another cluster, on its first start. */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { UsageError } from "../../../core/errors.ts";
@@ -11,7 +11,10 @@ import { storeSettings } from "../store_settings.ts";
 import { rebuildDirectory } from "./data_directory.ts";
 import { findCluster } from "./stored_cluster.ts";
 
-/** Throws {@link UsageError} when there is no cluster in the store, `StoreError` and `DiskError`. */
+/**
+ * Builds the node's data directory from remote storage, unless it already exists. Throws {@link UsageError} if the
+ * store has no cluster. Also throws `StoreError` and `DiskError`.
+ */
 export async function beginFollowing(
   config: BrokerConfig,
   { metadata: directory, logs }: NodeDirectories,

@@ -1,4 +1,4 @@
-/** Converts committed offsets from a store for the log of a rebuilt coordinator. */
+/** Converts the committed offsets from a backup into batches for the log of a rebuilt coordinator. */
 
 import { decodeGroupRecord, encodeGroupRecord } from "../../../broker/groups/group_records.ts";
 import type { GroupRecord } from "../../../coordinator/group/types.ts";
@@ -9,7 +9,7 @@ import { batches, verifyBatch } from "../../../records/batch.ts";
 import { BatchBuilder } from "../../../records/batch_builder.ts";
 import { recordsOf } from "../../../records/record.ts";
 
-/** The partitions whose offsets are restored. */
+/** The inputs for restoring group offsets: the metadata, the end offset of each partition, and the current time. */
 export interface PositionsContext {
   readonly image: MetadataImage;
   readonly endOf: (topic: string, partition: number) => number;
@@ -21,13 +21,14 @@ export interface RebuiltPositions {
   readonly batches: readonly Uint8Array[];
   readonly groups: ReadonlySet<string>;
   readonly count: number;
-  /** How many offsets were beyond the end of their partition. */
+  /** The number of offsets that were lowered because they were beyond the end of their partition. */
   readonly movedBack: number;
 }
 
 /**
- * Caps each offset at the end of its partition; otherwise the group would skip the next records. The retention period
- * of offsets restarts, because nobody could commit while the cluster was down. Throws {@link DecodeError}.
+ * Converts backed-up group offsets into batches for a rebuilt cluster. Caps each offset at its partition's end, so that
+ * the group does not skip new records. Resets the commit timestamps, so that offsets do not expire because the cluster
+ * was down. Throws {@link DecodeError}.
  */
 export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): RebuiltPositions {
   const rebuilt: Uint8Array[] = [];
@@ -53,7 +54,10 @@ export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): 
 
 type OffsetRecord = Extract<GroupRecord, { readonly type: "offsetCommit" }>;
 
-/** Null for offsets of deleted topics. */
+/**
+ * Adjusts one offset commit record for the rebuilt cluster. Returns null for other records and for offsets of deleted
+ * topics.
+ */
 function rebuild(
   record: GroupRecord,
   { image, endOf, nowMs }: PositionsContext,

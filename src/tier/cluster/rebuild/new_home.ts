@@ -1,4 +1,4 @@
-/** The metadata of a lost cluster, for a single node that holds all of the cluster's remaining data. */
+/** Rewrites the metadata of a lost cluster so that a single new node holds all partitions. */
 
 import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from "../../../core/ids.ts";
 import { withRecovery } from "../../../core/store_terms.ts";
@@ -13,19 +13,19 @@ import { partitionKey, type StoredCluster } from "./stored_cluster.ts";
 export interface NewHome {
   readonly nodeId: NodeId;
   readonly directoryId: Uuid;
-  /** Whether no other node will join; in that case there are no other replicas. */
+  /** True if no other node will join. Each partition then gets this node as its only replica. */
   readonly isAlone?: boolean;
 }
 
 /**
- * Exceeds the number of producer ids that a cluster assigns between two backups, so that no id is assigned to two
- * producers.
+ * The number of producer ids that a rebuilt cluster skips. It exceeds what a cluster assigns between two backups, so
+ * that no id is assigned twice.
  */
 const SPARE_PRODUCER_IDS = 1_000_000;
 
 /**
- * Yields the metadata records. The former nodes are no longer registered, but remain replicas. So a node that joins
- * with a former node's id and an empty directory receives that node's data.
+ * Yields the metadata records of the rebuilt cluster. The former nodes are unregistered but stay in the replica lists.
+ * So an empty node that joins with a former node's id gets that node's partitions.
  */
 export function* recordsAt(
   home: NewHome,
@@ -50,8 +50,8 @@ export function* recordsAt(
 }
 
 /**
- * Assigns the partition as if all replicas had stopped and this node had stopped last. It becomes the leader, in a new
- * epoch, as soon as it is up.
+ * Returns a partition's state with this node as the only in-sync replica and no leader, as if it had stopped last. The
+ * node becomes the leader, in a new epoch, as soon as it starts.
  */
 function placeAt(
   { nodeId, directoryId, isAlone = false }: NewHome,

@@ -14,14 +14,14 @@ import { ANY_LINEAGE, gapsIn, segmentsInForce } from "../../catalogue/segments_i
 import type { StoredPartition } from "../../stored_partition.ts";
 
 export interface RecoveredPartition extends StoredPartition {
-  /** The segments without a manifest whose batches are sound. The cluster builds their manifests again. */
+  /** The segments that lack a manifest but have valid batches. The rebuilt cluster recreates their manifests. */
   readonly repairable: readonly SegmentEntry[];
-  /** The keys of batches without a manifest that cannot be read, although their records are needed. */
+  /** The keys of needed `.log` objects that have no manifest and are corrupt. */
   readonly unreadable: readonly string[];
   readonly missing: readonly OffsetRange[];
-  /** Whether its last segment shows that transactions have written to it. */
+  /** Whether the partition's last segment shows that transactional producers have written to it. */
   readonly hasTransactions: boolean;
-  /** The transactions whose records are read as committed, although the store lacks their end. */
+  /** The transactions whose end marker was never stored. Their records will be read as committed. */
   readonly cutTransactions: readonly CutTransaction[];
 }
 
@@ -32,7 +32,10 @@ export interface CutTransaction {
 
 type Transactions = Pick<RecoveredPartition, "hasTransactions" | "cutTransactions">;
 
-/** Reads the batches that lack a manifest, where no other segment has their records. Throws StoreError. */
+/**
+ * Determines which records of a partition can be recovered. Scans the segments without a manifest if they may fill a
+ * gap. Throws StoreError.
+ */
 export async function recoverPartition(
   store: ObjectStore,
   stored: StoredPartition,
@@ -87,8 +90,8 @@ function transactionsOfSurvey({ open }: BatchSurvey): Transactions {
 }
 
 /**
- * A segment holds the producer state at its end, and lists which of the open transactions were aborted later. The other
- * open transactions were committed. If the producer state is missing, the segment's batches are used instead.
+ * Finds the transactions that are open at the end of `segment` and were not aborted later. It uses the segment's
+ * producer snapshot and its index of aborted transactions. If these are unusable, it scans the segment's batches.
  */
 async function transactionsAtEnd(
   store: ObjectStore,

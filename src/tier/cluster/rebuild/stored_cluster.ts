@@ -29,12 +29,12 @@ import { type RecoveredPartition, recoverPartition } from "./recovered_partition
 
 export interface StoredCluster {
   readonly clusterId: string;
-  /** The newest metadata, and their place in the metadata log. */
+  /** The latest backup of the metadata. `id` is its position in the metadata log. */
   readonly image: MetadataImage;
   readonly id: OffsetAndEpoch;
-  /** When anything but segments was last copied, in Unix milliseconds. */
+  /** The time of the most recent backup, in Unix milliseconds. Segment uploads are not considered. */
   readonly copiedMs: number;
-  /** The history that wrote to the store last. Only its objects count. */
+  /** The history of the cluster copy that last wrote to the store. Objects of other histories are ignored. */
   readonly history: History;
   readonly partitions: readonly RecoveredPartition[];
   /**
@@ -60,9 +60,9 @@ export function partitionKey(topicId: Uuid, index: number): string {
 const TOPICS = 8;
 
 /**
- * Reads everything except the batches of complete segments. `wanted` selects a cluster by id when several clusters
- * share the store. Throws {@link UsageError} when there is no such cluster, `StoreError`, and `DecodeError` for corrupt
- * objects.
+ * Reads the state of a cluster from remote storage, except the records of complete segments. `wanted` selects a cluster
+ * by id if several share the store. Throws {@link UsageError} if there is no such cluster, `DecodeError` for corrupt
+ * objects, and `StoreError`.
  */
 export async function findCluster(
   store: ObjectStore,
@@ -118,7 +118,10 @@ async function readSnapshot(store: ObjectStore, key: string) {
   }
 }
 
-/** Builds a history for a store that records none. All objects of the store belong to this history. */
+/**
+ * Derives a history from the terms in the object names, for a store that has no recorded history. All objects then
+ * belong to it.
+ */
 function historyOfObjects(
   backups: readonly StoredObject[],
   partitions: readonly RecoveredPartition[],
@@ -194,7 +197,10 @@ function leaderEpochsIn(
   return epochs;
 }
 
-/** Keeps the highest end offset of each partition, because a former leader may still list the partition. */
+/**
+ * Reads the backed-up end offsets of all partitions. If several brokers list a partition, such as a former and the
+ * current leader, the highest offset wins.
+ */
 async function readEnds(store: ObjectStore, objects: readonly StoredObject[]): Promise<Map<string, number>> {
   const ends = new Map<string, number>();
   for (const { key } of objects) {
