@@ -112,6 +112,57 @@ Deno.test("cli schema: another registry takes over the schemas with their ids", 
   assert.match(refused.stderr, /Cannot import since found existing subjects/);
 });
 
+Deno.test("cli schema: deleted versions, levels and used ids move too, so that no id is given out again", async () => {
+  await using first = await startRestNode();
+  await using second = await startRestNode();
+  const from = shellOf({ SLUICE_REGISTRY: registryOf(first) });
+  const to = shellOf({ SLUICE_REGISTRY: registryOf(second) });
+  const register = async ({ rest }: RestNode, subject: string, schema: string, references: object[] = []) =>
+    (await rest.done("POST", `/subjects/${subject}/versions`, { schema, references })).id;
+  await register(first, "money", record("a"));
+  const user = `{"type":"record","name":"User","fields":[{"name":"order","type":"Order"}]}`;
+  await register(first, "pay", user, [{ name: "Order", subject: "money", version: 1 }]);
+  for (const subject of ["own", "inherits", ":.team:own"]) await register(first, subject, `"int"`);
+  await register(first, "own", `"long"`);
+  for (const subject of ["gone", ":.team:gone"]) await register(first, subject, `"string"`);
+  for (const path of ["pay", "money", "own/versions/1", "gone", ":.team:gone"]) {
+    await first.rest.done("DELETE", `/subjects/${path}`);
+    if (path.endsWith("gone")) await first.rest.done("DELETE", `/subjects/${path}?permanent=true`);
+  }
+  await first.rest.done("PUT", "/config/own", { compatibility: "FULL_TRANSITIVE", normalize: true });
+  await first.rest.done("PUT", "/config/:.team:", { compatibility: "NONE" });
+  await first.rest.done("PUT", "/config", { compatibility: "FORWARD" });
+  const exported = await from.done(["export"]);
+  assert.match((await to.run(["import"], exported)).stderr, /global compatibility level is now FORWARD/);
+  await to.done(["import"], exported);
+  for (
+    const path of [
+      "/schemas?subjectPrefix=:*:",
+      "/schemas?subjectPrefix=:*:&deleted=true",
+      "/schemas/ids/2",
+      "/config",
+      "/config/own",
+      "/config/inherits?defaultToGlobal=true",
+      "/config/:.team:own?defaultToGlobal=true",
+      "/mode/pay?defaultToGlobal=true",
+    ]
+  ) assert.deepEqual(await second.rest.done("GET", path), await first.rest.done("GET", path), path);
+  assert.equal(await register(second, "new", `"bytes"`), 6);
+  assert.equal(await register(second, ":.team:new", `"bytes"`), 3);
+
+  // A line as the first release wrote it.
+  await to.done(["import"], JSON.stringify({ subject: "old", version: 2, id: 20, schema: `"float"` }));
+  assert.deepEqual(await second.rest.done("GET", "/schemas/ids/20/versions"), [{
+    subject: "old",
+    version: 2,
+  }]);
+  // A registry that is in use keeps its global level.
+  const line = { subject: "late", version: 1, id: 21, schema: `"double"`, defaultLevel: "FULL" };
+  await to.done(["import"], JSON.stringify(line));
+  assert.deepEqual(await second.rest.done("GET", "/config/late"), { compatibilityLevel: "FULL" });
+  assert.deepEqual(await second.rest.done("GET", "/config"), { compatibilityLevel: "FORWARD" });
+});
+
 Deno.test("cli schema: the registry is found through the cluster, also at a port that the system chose", async () => {
   for (const port of [freePort(), 0]) {
     await using node = await startRestNode({ "http.listen": `127.0.0.1:${port}` });

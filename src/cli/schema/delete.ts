@@ -5,7 +5,7 @@ import { tell } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
-import { subject, version, versionsPath } from "../shared/schemas/schemas.ts";
+import { subject, versionFlag, versionsPath } from "../shared/schemas/schemas.ts";
 
 /** The registry's error codes for a subject or version that is already soft-deleted. */
 const DELETED_ALREADY: readonly number[] = [40404, 40406];
@@ -13,7 +13,7 @@ const DELETED_ALREADY: readonly number[] = [40404, 40406];
 export const deleteCommand = defineCommand({
   options: {
     subject,
-    version,
+    version: versionFlag("all versions"),
     permanent: toggle(
       "--permanent",
       message`Delete the schemas permanently. Records that were written with them can then no longer be decoded.`,

@@ -8,12 +8,12 @@ import { argument, integer, message, option, optional, string } from "../shared/
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import type { SchemaEntry } from "../shared/schemas/registry_client.ts";
-import { version, versionsPath } from "../shared/schemas/schemas.ts";
+import { versionFlag, versionsPath } from "../shared/schemas/schemas.ts";
 
 export const showCommand = defineCommand({
   options: {
     subject: optional(argument(string({ metavar: "SUBJECT" }))),
-    version,
+    version: versionFlag("the latest"),
     id: optional(option("--id", integer({ min: 0, metavar: "NUMBER" }), {
       description: message`The schema id, as found at the start of a record.`,
     })),

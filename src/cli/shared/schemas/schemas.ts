@@ -38,9 +38,13 @@ function parseReference(text: string): Reference {
 }
 
 export const subject = argument(string({ metavar: "SUBJECT" }));
-export const version = optional(option("--version", integer({ min: 1, metavar: "NUMBER" }), {
-  description: message`The version (default: the latest).`,
-}));
+
+/** The flag --version. `fallback` tells the help's reader what the command does without it. */
+export function versionFlag(fallback: string) {
+  return optional(option("--version", integer({ min: 1, metavar: "NUMBER" }), {
+    description: [{ type: "text", text: `The version (default: ${fallback}).` }],
+  }));
+}
 
 /** The path of a subject's versions. */
 export function versionsPath(name: string): string {
@@ -51,10 +55,11 @@ export function versionsPath(name: string): string {
 export async function schemasOf(
   registry: RegistryClient,
   prefix: string,
-  { newestOnly }: { readonly newestOnly: boolean },
+  { newestOnly, withDeleted }: { readonly newestOnly: boolean; readonly withDeleted?: boolean },
 ): Promise<SchemaEntry[]> {
   // Always sends a prefix. Without it, a registry would return only the schemas of the default context.
   const query = new URLSearchParams({ subjectPrefix: prefix || ":*:", latestOnly: String(newestOnly) });
+  if (withDeleted) query.set("deleted", "true");
   const found = await registry.ask("GET", `/schemas?${query}`) as SchemaEntry[];
   return found.sort((a, b) =>
     a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1

@@ -1,0 +1,75 @@
+/** Reads what `sluice schema export` prints: the versions of a registry, with their configs and the used ids. */
+
+import { contextOf, contextPrefix, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
+import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "../shared/schemas/registry_client.ts";
+import { schemasOf } from "../shared/schemas/schemas.ts";
+
+/**
+ * One line of an export. Each line repeats the settings that apply to it, so that any selection of lines can be
+ * imported. Files of earlier releases have none of these fields.
+ */
+export interface ExportedSchema extends SchemaEntry {
+  readonly deleted?: boolean | undefined;
+  /** The subject's own config, as `GET /config/{subject}` returns it. */
+  readonly config?: Config | undefined;
+  /** The compatibility level that the subjects of this context have unless they have their own. */
+  readonly defaultLevel?: string | undefined;
+  /** The highest id that this context has ever given out. Its schema may have been deleted permanently. */
+  readonly maxId?: number | undefined;
+}
+
+interface Config {
+  readonly compatibilityLevel?: string;
+}
+
+/** Returns the versions of the subjects that start with `prefix`, sorted by id. */
+export async function exportSchemas(registry: RegistryClient, prefix: string): Promise<ExportedSchema[]> {
+  const versions = await versionsOf(registry, prefix);
+  const exported: ExportedSchema[] = [];
+  for (const [context, inContext] of Map.groupBy(versions, ({ subject }) => contextOf(subject))) {
+    const defaultLevel = await levelOf(registry, context === DEFAULT_CONTEXT ? null : contextPrefix(context));
+    const maxId = await maxIdOf(registry, inContext[0]!);
+    for (const [subject, ofSubject] of Map.groupBy(inContext, ({ subject }) => subject)) {
+      const config = await unlessMissing<Config>(registry.ask("GET", configPath(subject)));
+      for (const one of ofSubject) exported.push({ ...one, config, defaultLevel, maxId });
+    }
+  }
+  return exported.sort((a, b) => a.id - b.id);
+}
+
+/** Lists versions, including the soft-deleted ones. It compares two lists, because registries do not mark them. */
+export async function versionsOf(registry: RegistryClient, prefix: string): Promise<ExportedSchema[]> {
+  const nameOf = ({ subject, version }: SchemaEntry) => `${version} ${subject}`;
+  const all = await schemasOf(registry, prefix, { newestOnly: false, withDeleted: true });
+  const live = new Set((await schemasOf(registry, prefix, { newestOnly: false })).map(nameOf));
+  return all.map((one) => ({ ...one, deleted: live.has(nameOf(one)) ? undefined : true }));
+}
+
+/** Returns the effective compatibility level of a subject or context, or the global level for null. */
+export async function levelOf(registry: RegistryClient, subject: string | null): Promise<string | undefined> {
+  const config = await registry.ask("GET", `${configPath(subject)}?defaultToGlobal=true`) as Config;
+  return config.compatibilityLevel;
+}
+
+/** Returns the highest id that was used in the context of a version; undefined if the registry does not report it. */
+export async function maxIdOf(
+  registry: RegistryClient,
+  { id, subject }: SchemaEntry,
+): Promise<number | undefined> {
+  const path = `/schemas/ids/${id}?${new URLSearchParams({ subject, fetchMaxId: "true" })}`;
+  return (await unlessMissing<{ readonly maxId?: number }>(registry.ask("GET", path)))?.maxId;
+}
+
+export function configPath(subject: string | null): string {
+  return subject === null ? "/config" : `/config/${encodeURIComponent(subject)}`;
+}
+
+/** Resolves to a registry's response, or to undefined if its status is 404. */
+export async function unlessMissing<T>(response: Promise<unknown>): Promise<T | undefined> {
+  try {
+    return await response as T;
+  } catch (error) {
+    if (error instanceof RegistryRefusal && String(error.code).startsWith("404")) return undefined;
+    throw error;
+  }
+}
