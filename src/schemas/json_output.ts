@@ -129,8 +129,6 @@ export function decodeText(schema: Schema, data: Uint8Array, output = new JsonOu
 export function decodeValue(schema: Schema, data: Uint8Array): unknown {
   const text = decodeText(schema, data, Object.assign(new JsonOutput(), { purpose: "value" as const }));
   if (schema.type === "JSON" || !text.includes('"\\ud800')) return JSON.parse(text);
-  return JSON.parse(
-    text,
-    (_, one) => typeof one === "string" && /^\ud800-?\d+$/.test(one) ? BigInt(one.slice(1)) : one,
-  );
+  const isMarked = (one: unknown): one is string => typeof one === "string" && /^\ud800-?\d+$/.test(one);
+  return JSON.parse(text, (_, one) => isMarked(one) ? BigInt(one.slice(1)) : one);
 }

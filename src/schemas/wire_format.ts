@@ -60,7 +60,8 @@ export function mayNameSchema(firstByte: number | undefined): boolean {
 
 function withName(bytes: Uint8Array): SchemaData | null {
   if (bytes[0] === ID && bytes.length >= ID_BYTES) {
-    return { schema: idIn(bytes), data: bytes.subarray(ID_BYTES), isInHeader: false };
+    const id = ((bytes[1]! << 24) | (bytes[2]! << 16) | (bytes[3]! << 8) | bytes[4]!) >>> 0;
+    return { schema: id, data: bytes.subarray(ID_BYTES), isInHeader: false };
   }
   if (bytes[0] !== GUID || bytes.length < GUID_BYTES) return null;
   const schema = javaUuid(bytes.subarray(1, GUID_BYTES));
@@ -96,8 +97,4 @@ export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
   const reader = new ByteReader(data);
   for (let count = reader.readVarint(); count > 0; count--) reader.readVarint();
   return data.slice(reader.position);
-}
-
-function idIn(bytes: Uint8Array): number {
-  return ((bytes[1]! << 24) | (bytes[2]! << 16) | (bytes[3]! << 8) | bytes[4]!) >>> 0;
 }

@@ -71,11 +71,21 @@ export function longOf(value: unknown): Long | null {
   // it prints with the original digits.
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
-  const number = Number(value.text);
-  // Checks the digits in the text, because a double would lose the fraction of 1e-400 or 1.0000000000000000001.
-  const [, whole = "", fraction = "", exponent = 0] = /(\d+)\.?(\d*)(?:e(.+))?/i.exec(value.text) ?? [];
-  const hasFraction = /[1-9]/.test((whole + fraction).slice(Math.max(0, whole.length + Number(exponent))));
-  return parseLong(value.text) ?? (Number.isSafeInteger(number) && !hasFraction ? number : null);
+  const { whole, hasFraction } = splitNumber(value.text);
+  return hasFraction ? null : parseLong(whole);
+}
+
+/**
+ * Splits the text of a JSON number at its decimal point, after applying the exponent. It works on the digits, because a
+ * double would lose the fraction of 1e-400 or 1.0000000000000000001. `whole` is cut off after 40 digits.
+ */
+export function splitNumber(text: string): { readonly whole: string; readonly hasFraction: boolean } {
+  const [, sign, before = "", after = "", exponent = 0] = /(-?)(\d+)\.?(\d*)(?:e(.+))?/i.exec(text) ?? [];
+  const digits = (before + after).replace(/^0+/, "");
+  const point = digits === "" ? 0 : Math.max(0, digits.length - after.length + Number(exponent));
+  const length = Math.min(point, 40);
+  const whole = sign + (digits.slice(0, length).padEnd(length, "0") || "0");
+  return { whole, hasFraction: /[1-9]/.test(digits.slice(point)) };
 }
 
 /** How deep arrays and objects may be nested, because functions that walk over them are recursive. */

@@ -30,8 +30,6 @@ export function findIncompatibilities(reader: AvroType, writer: AvroType): reado
   return comparison.found;
 }
 
-type Sentence = (path: string, info: string) => string;
-
 const SENTENCES = {
   NAME_MISMATCH: (path) => `The name of the schema has changed (path '${path}')`,
   FIXED_SIZE_MISMATCH: (path) =>
@@ -44,7 +42,7 @@ const SENTENCES = {
     `The type (path '${path}') of a field in the reader schema does not match with the writer schema`,
   MISSING_UNION_BRANCH: (path) =>
     `The reader schema is missing a type inside a union field at path '${path}' in the writer schema`,
-} satisfies Record<string, Sentence>;
+} satisfies Record<string, (path: string, info: string) => string>;
 
 class Comparison {
   readonly found: Incompatibility[] = [];
@@ -134,11 +132,8 @@ class Comparison {
   }
 
   #noBranch(writer: AvroType, path: string | null): boolean {
-    return this.#report(
-      "MISSING_UNION_BRANCH",
-      path,
-      `reader union lacking writer type: ${writer.kind.toUpperCase()}`,
-    );
+    const info = `reader union lacking writer type: ${writer.kind.toUpperCase()}`;
+    return this.#report("MISSING_UNION_BRANCH", path, info);
   }
 
   /** Records an incompatibility, unless `path` is null. Always returns false, for the caller to return. */

@@ -67,13 +67,10 @@ class Printer {
       return this.definition(type, namespace);
     }
     const attributes = this.#attributes(type.attributes);
-    if (type.kind === "array") {
-      return `{"type":"array","items":${this.type(type.items, namespace)}${attributes}}`;
-    }
-    if (type.kind === "map") {
-      return `{"type":"map","values":${this.type(type.values, namespace)}${attributes}}`;
-    }
-    return attributes === "" ? `"${type.kind}"` : `{"type":"${type.kind}"${attributes}}`;
+    const object = (inner: string) => `{"type":"${type.kind}"${inner}${attributes}}`;
+    if (type.kind === "array") return object(`,"items":${this.type(type.items, namespace)}`);
+    if (type.kind === "map") return object(`,"values":${this.type(type.values, namespace)}`);
+    return attributes === "" ? `"${type.kind}"` : object("");
   }
 
   definition(type: NamedType, outer: string): string {

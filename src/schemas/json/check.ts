@@ -43,24 +43,28 @@ function prepared(schema: Subschema): Subschema {
     else if (form === "schemas") copy[name] = (value as Subschema[]).map(prepared);
     else if (form === "schemasByName" || form === "schemasByPattern") {
       const keyOf = (key: string) => form === "schemasByName" ? key : unicodeSource(key) ?? key;
-      copy[name] = Object.fromEntries(
-        Object.entries(value as Fields).map(([key, one]) => [keyOf(key), prepared(one as Subschema)]),
-      );
+      const entries = Object.entries(value as Record<string, Subschema>);
+      copy[name] = Object.fromEntries(entries.map(([key, one]) => [keyOf(key), prepared(one)]));
     }
   }
-  const apart: Fields[] = [];
-  if (typeof format === "string" && FORMATS.test(format)) copy["format"] = format;
-  // A pattern in another language's syntax needs a custom function. The library accepts functions only as formats, so
-  // the pattern becomes a format.
-  if (typeof pattern === "string" && unicodeSource(pattern) !== pattern) {
-    formats[`/${pattern}`] ??= finderOf(pattern)!;
-    apart.push({ format: `/${pattern}` });
-  } else copy["pattern"] = pattern;
+  // The library matches `patternProperties` itself, so this `if` only throws for a name that cannot be checked.
+  const patterns = Object.keys(copy["patternProperties"] ?? {});
+  const apart: Fields[] = patterns.map((one) => ({ propertyNames: { if: { format: formatOf(one) } } }));
+  const isKnown = typeof format === "string" && FORMATS.test(format);
+  if (typeof pattern === "string") copy["format"] = formatOf(pattern);
+  if (isKnown && pattern === undefined) copy["format"] = format;
+  else if (isKnown) apart.push({ format });
   // Separates `$ref` from its sibling keywords. Otherwise the library would treat everything that the reference
   // evaluates as evaluated in the siblings, too.
   if ($ref !== undefined) apart.push({ $ref });
   if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
   return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };
+}
+
+/** Registers a pattern as a format, because the library accepts custom functions only as formats. */
+function formatOf(pattern: string): string {
+  formats[`/${pattern}`] ??= finderOf(pattern)!;
+  return `/${pattern}`;
 }
 
 /**
@@ -78,17 +82,12 @@ function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown):
   const deepest = causes.reduce((one, other) => depthOf(other) > depthOf(one) ? other : one);
   const isAlternative = ({ instanceLocation, keywordLocation }: OutputUnit) =>
     instanceLocation === deepest.instanceLocation && /\/(?:any|one)Of\/\d+\/[^/]+$/.test(keywordLocation);
-  const wanted = (isAlternative(deepest) ? causes.filter(isAlternative) : [deepest]).map((one) =>
-    wantedBy(one, lookup)
-  );
+  const alternatives = isAlternative(deepest) ? causes.filter(isAlternative) : [deepest];
+  const wanted = [...new Set(alternatives.map((one) => wantedBy(one, lookup)))].join(", or ");
   const path = decodeURIComponent(deepest.instanceLocation.slice(1));
-  const value = pointerSteps(deepest.instanceLocation, decodeURIComponent).reduce(
-    (at, step) => (at as Fields)[step],
-    data,
-  );
-  return `${path === "" ? "the value" : `"${path}"`} is ${quoted(value)}, but must ${
-    [...new Set(wanted)].join(", or ")
-  }`;
+  const steps = pointerSteps(deepest.instanceLocation, decodeURIComponent);
+  const value = steps.reduce((at, step) => (at as Fields)[step], data);
+  return `${path === "" ? "the value" : `"${path}"`} is ${quoted(value)}, but must ${wanted}`;
 }
 
 /** Completes the error message "the value must ..." for each keyword. `%` stands for the keyword's value. */
@@ -118,9 +117,7 @@ function wantedBy({ keyword, keywordLocation, error }: OutputUnit, lookup: Field
   if (keyword === "type") return `be of type ${(limit as string[]).join(" or ")}`;
   if (keyword === "required") return `have the field ${error.slice(error.indexOf('"'), -1)}`;
   if (keyword === "enum") return `be one of ${(limit as unknown[]).slice(0, 20).map(quoted).join(", ")}`;
-  if (keyword === "format" && !`${limit}`.startsWith("/")) return `be a ${limit}`;
-  if (keyword === "format" || keyword === "pattern") {
-    return `match ${`${limit}`.slice(keyword === "format" ? 1 : 0, 200)}`;
-  }
+  if (keyword === "format" && `${limit}`.startsWith("/")) return `match ${`${limit}`.slice(1, 200)}`;
+  if (keyword === "format") return `be a ${limit}`;
   return WANTED[keyword]?.replace("%", () => quoted(limit)) ?? `fit "${keyword}": ${error}`;
 }

@@ -7,7 +7,7 @@ import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
 import { type Schema, SchemaError } from "../schema.ts";
 import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compare/compare.ts";
-import { largeNumbersIn, standInsFor } from "./numbers.ts";
+import { largeNumbersIn, lostFractionIn, standInsFor } from "./numbers.ts";
 import { editTags } from "./tags.ts";
 import { compactJson, sortedJson } from "./text.ts";
 import { type Definitions, unify } from "./unify.ts";
@@ -28,9 +28,10 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   function problemOf(json: string): string | null {
     const value = parseJson(json, "the data");
     const standIns = standInsFor(json, limits ??= [text, ...references.values()].flatMap(largeNumbersIn));
-    if (standIns === null) return (check ??= checkerOf(definitions))(value);
+    check ??= checkerOf(definitions);
+    if (standIns === null) return check(value) ?? lostFractionIn(json, check);
     const problem = checkerOf(unified(standIns.put))(JSON.parse(standIns.put(json)));
-    return problem && standIns.takeBack(problem);
+    return problem === null ? lostFractionIn(json, check) : standIns.takeBack(problem);
   }
 
   const schema: Schema<Definitions> = {

@@ -1,5 +1,7 @@
 /** Works around a limit of the validator: it compares doubles, which cannot tell integers above 2^53 apart. */
 
+import { splitNumber } from "../../core/text/exact_json.ts";
+
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.][\d.eE+-]*/g;
 
 /** Returns the absolute values of all numbers in a JSON text that are at least 2^53. */
@@ -29,4 +31,14 @@ export function standInsFor(json: string, ofSchema: readonly bigint[]) {
     takeBack: (text: string) =>
       text.replace(/\d{16}/g, (one) => `${sorted[(Number(one) - 2 ** 53) / 2] ?? one}`),
   };
+}
+
+/** Finds a number that must be an integer, but has a fraction that a double loses, such as 1.00000000000000000001. */
+export function lostFractionIn(json: string, check: (value: unknown) => string | null): string | null {
+  if (!/[\d.]{17}|\d[eE]-/.test(json)) return null;
+  const isLost = (token: string) => Number.isInteger(Number(token)) && splitNumber(token).hasFraction;
+  const marked = json.replace(STRING_OR_NUMBER, (token) => isLost(token) ? "0.1234321" : token);
+  const problem = marked === json ? null : check(JSON.parse(marked));
+  const found = /^(.*) is -?0\.1234321(, but must be of type [a-z ]+)$/s.exec(problem ?? "");
+  return found && `${found[1]} has a fraction${found[2]}`;
 }

@@ -1,26 +1,32 @@
 /** Compiles the regular expressions in JSON Schemas. */
 
 import { RE2JS } from "re2js";
+import { SchemaError } from "../schema.ts";
+import { quoted } from "./text.ts";
 
 /** Rewrites a pattern for JavaScript's `u` flag, which JSON Schema requires. Returns null if that is impossible. */
 export function unicodeSource(pattern: string): string | null {
-  // Rewrites escaped punctuation as hex escapes. Other languages allow a backslash before any punctuation, but
-  // JavaScript's `u` mode does not.
-  const source = pattern.replace(
-    /\\(.)/gs,
-    (whole, next: string) =>
-      /[ !"#%&',\-:;<=>@_`~]/.test(next) ? `\\x${next.charCodeAt(0).toString(16)}` : whole,
-  );
+  // Other languages allow a backslash before any punctuation. The `u` flag does not, so these become hex escapes.
+  const inHex = (whole: string, next: string) =>
+    /[ !"#%&',\-:;<=>@_`~]/.test(next) ? `\\x${next.charCodeAt(0).toString(16)}` : whole;
+  const source = pattern.replace(/\\(.)/gs, inHex);
   return attempt(() => new RegExp(source, "u")) === null ? null : source;
 }
 
-/** Returns a matcher for a pattern, or null if it is invalid. RE2 handles Java and Go syntax, such as `(?i)`. */
+/** Returns a matcher, which throws if it cannot decide; null for an invalid pattern. RE2 handles Java and Go syntax. */
 export function finderOf(pattern: string): ((text: string) => boolean) | null {
   const source = unicodeSource(pattern);
   const foreign = source === null ? attempt(() => RE2JS.compile(pattern)) : null;
   if (foreign !== null) return (text) => foreign.matcher(text).find();
   const own = source === null ? attempt(() => new RegExp(pattern)) : new RegExp(source, "u");
-  return own === null ? null : (text) => own.test(text);
+  if (own === null) return null;
+  // JavaScriptCore reports no match when it gives up backtracking. `orEnd` matches every text, unless that happens.
+  const orEnd = new RegExp(`${own.source}|$`, own.flags);
+  return (text) => {
+    const at = text.search(orEnd);
+    if (at < 0) throw new SchemaError(`a string cannot be checked: ${quoted(pattern)} backtracks too much`);
+    return at < text.length || own.test(text);
+  };
 }
 
 function attempt<T>(compile: () => T): T | null {

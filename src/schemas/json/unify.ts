@@ -3,7 +3,7 @@
  * 2020-12, their values are validated, and each reference points to a definition in the same schema.
  */
 
-import { isFields, setField } from "../../core/text/exact_json.ts";
+import { isFields } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { Documents, type Draft, type Place } from "./documents.ts";
 import { type Form, type Group, type Keyword, KEYWORDS, TYPES } from "./keywords.ts";
@@ -62,9 +62,8 @@ class Unifier {
     const keyword = ["$ref", "$dynamicRef", "$recursiveRef"].find((name) => schema[name] !== undefined);
     const unified: Record<string, unknown> = {};
     if (keyword !== undefined) {
-      unified["$ref"] = `#/$defs/${
-        this.#refer(schema[keyword], place, { path, isDynamic: keyword !== "$ref" })
-      }`;
+      const index = this.#refer(schema[keyword], place, { path, isDynamic: keyword !== "$ref" });
+      unified["$ref"] = `#/$defs/${index}`;
       // Older drafts ignore keywords beside a reference.
       if (place.draft < 2019) {
         return "default" in schema ? { ...unified, default: schema["default"] } : unified;
@@ -154,9 +153,7 @@ function checkPattern(pattern: string, path: string): void {
 
 function mapFields(value: unknown, path: string, map: (value: unknown, name: string) => unknown): Fields {
   if (!isFields(value)) throw wrong(path, value, "an object");
-  const mapped = {};
-  for (const [name, field] of Object.entries(value)) setField(mapped, name, map(field, name));
-  return mapped;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, map(field, name)]));
 }
 
 /** Returns the types that the `type` keyword allows, or null if the keyword is absent. */
@@ -194,9 +191,8 @@ function modernized(schema: Fields, draft: Draft): Fields {
     delete modern["additionalItems"];
   }
   if (draft === 4) {
-    for (
-      const [exclusive, limit] of [["exclusiveMaximum", "maximum"], ["exclusiveMinimum", "minimum"]] as const
-    ) {
+    for (const exclusive of ["exclusiveMaximum", "exclusiveMinimum"]) {
+      const limit = exclusive.replace("exclusiveM", "m");
       if (typeof schema[exclusive] !== "boolean") continue;
       delete modern[exclusive];
       if (!schema[exclusive] || schema[limit] === undefined) continue;

@@ -7,9 +7,13 @@ import { isFields, plainNumber, setField, WrittenNumber } from "../../core/text/
 import { quoted } from "../json/text.ts";
 import { SchemaError } from "../schema.ts";
 
+type Field = DescField | DescExtension;
+
 const GOOGLE = "google.protobuf.";
 /** The well-known types that hold arbitrary JSON. They store all numbers as doubles. */
 const ANY_JSON = new Set(["Value", "Struct", "ListValue"].map((name) => GOOGLE + name));
+const BASE64 = /^[\w+/-]*={0,2}$/;
+const NUMBER = /^(?:[+-]?[\d.]+(?:[eE][+-]?\d+)?|NaN|-?Infinity)$/;
 const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
 
 /**
@@ -26,15 +30,15 @@ export function preparedJson(value: unknown, type: DescMessage | undefined, type
   return withChildren(value, (one, name) => preparedField(one, type && fieldOf(type, name, types), types));
 }
 
-function preparedField(
-  value: unknown,
-  field: DescField | DescExtension | undefined,
-  types: Registry,
-): JsonValue {
-  // For a bytes field, a large number is not converted to a string, because its digits would be accepted as base64.
-  const isBytes = field?.scalar === ScalarType.BYTES || field?.message?.typeName === `${GOOGLE}BytesValue`;
-  const prepare = (one: unknown) =>
-    isBytes ? plainNumber(one) as JsonValue : preparedJson(one, field?.message, types);
+function preparedField(value: unknown, field: Field | undefined, types: Registry): JsonValue {
+  const isWrapper = field?.message?.file.proto.name === "google/protobuf/wrappers.proto";
+  const scalar = isWrapper ? field.message!.fields[0]!.scalar : field?.scalar;
+  const prepare = (one: unknown) => {
+    if (typeof one === "string" && scalar !== undefined) checkScalar(one, scalar, field!);
+    // For a bytes field, a large number is not converted to a string, because its digits would be accepted as base64.
+    if (scalar === ScalarType.BYTES) return plainNumber(one) as JsonValue;
+    return preparedJson(one, field?.message, types);
+  };
   const hasMany = field?.fieldKind === "list" || field?.fieldKind === "map";
   return hasMany ? withChildren(value, prepare, withDigits) : prepare(value);
 }
@@ -55,7 +59,7 @@ function preparedAny(any: Readonly<Record<string, unknown>>, types: Registry): J
 
 const fieldsByName = new WeakMap<DescMessage, Map<string, DescField>>();
 
-function fieldOf(type: DescMessage, name: string, types: Registry): DescField | DescExtension | undefined {
+function fieldOf(type: DescMessage, name: string, types: Registry): Field | undefined {
   let fields = fieldsByName.get(type);
   if (fields === undefined) {
     fields = new Map(type.fields.flatMap((one) => [[one.name, one], [one.jsonName, one]]));
@@ -97,10 +101,14 @@ function integerDigits(value: unknown): string | undefined {
   return value instanceof WrittenNumber ? /^(-?\d+)(?:\.0+)?$/.exec(value.text)?.[1] : undefined;
 }
 
-/**
- * Validates a Duration or Timestamp. The Protobuf library is too lenient: it reads February 30 as a day in March, and
- * "1s500ms" as one second.
- */
+/** Validates bytes and numbers in quotes. The library would skip spaces in base64, and read "0x10" as 16. */
+function checkScalar(text: string, scalar: ScalarType, field: Field): void {
+  const [form, wanted] = scalar === ScalarType.BYTES ? [BASE64, "base64"] : [NUMBER, "a decimal number"];
+  if (scalar === ScalarType.STRING || scalar === ScalarType.BOOL || form.test(text)) return;
+  throw new SchemaError(`invalid value ${quoted(text)} of the ${field}; expected ${wanted}`);
+}
+
+/** Validates a Duration or Timestamp. The library would read February 30 as a day in March, and "1s500ms" as "1s". */
 function checkTime(text: string, typeName: string): void {
   if (typeName === `${GOOGLE}Duration` && !DURATION.test(text)) {
     throw new SchemaError(`invalid ${typeName} ${quoted(text)}; expected seconds such as "1.5s"`);

@@ -51,10 +51,7 @@ function editElement(
     name: found?.name ?? [{ namePart: `confluent.${meta}`, isExtension: true }],
     identifierValue: `{\n${indent(wanted.join(",\n"))}}`,
   };
-  setOptions(
-    element,
-    found === undefined ? [...options, option] : options.with(options.indexOf(found), option),
-  );
+  setOptions(element, found ? options.with(options.indexOf(found), option) : [...options, option]);
 }
 
 /** Splits a message-valued option into its top-level fields. Nested fields are recognized by their indentation. */
@@ -63,9 +60,7 @@ function fieldsIn(message: string): string[] {
   return lines === "" ? [] : lines.split(/,\n(?=[^\s\]}])/);
 }
 
-function isTags(field: string): boolean {
-  return field.startsWith("tags:");
-}
+const isTags = (field: string) => field.startsWith("tags:");
 
 function textsIn(field: string): string[] {
   return [...field.matchAll(/"((?:[^"\\]|\\.)*)"/g)].map(([, text]) => unescapeString(text!));

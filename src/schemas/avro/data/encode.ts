@@ -116,6 +116,7 @@ class Encoder {
   }
 
   #refuse(type: AvroType, value: unknown): never {
-    return this.#path.fail(`expected ${describe(type).slice(0, MAX_SHOWN)}, not ${quoted(value)}`);
+    const hint = typeof value === "string" && !value.isWellFormed() ? ", which is not valid Unicode" : "";
+    return this.#path.fail(`expected ${describe(type).slice(0, MAX_SHOWN)}, not ${quoted(value)}${hint}`);
   }
 }

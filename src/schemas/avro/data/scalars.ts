@@ -12,7 +12,9 @@ export type ScalarType = PrimitiveType | EnumType | FixedType;
 export function describe(type: AvroType): string {
   if (type.kind === "union") return type.branches.map(describe).join(" or ");
   const logical = type.attributes.get("logicalType");
-  if (logical === "decimal" && (type.kind === "bytes" || type.kind === "fixed") && !readableBytes(type)) {
+  if (logical === "decimal" && (type.kind === "bytes" || type.kind === "fixed")) {
+    const [precision, scale = 0] = ["precision", "scale"].map((name) => type.attributes.get(name));
+    if (readableBytes(type)) return `${nameOf(type)} (decimal of precision ${precision}, scale ${scale})`;
     return `${nameOf(type)} (not a decimal: Avro ignores one with an invalid precision or a scale above it)`;
   }
   return typeof logical === "string" ? `${nameOf(type)} (${logical})` : nameOf(type);

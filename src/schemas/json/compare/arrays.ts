@@ -14,8 +14,9 @@ import { compareMembers, type Members } from "./members.ts";
 
 export function compareArrays(writer: Fields, reader: Fields, compare: Compare): Findings {
   const [before, after] = [partsOf(writer), partsOf(reader)];
+  const isAdded = before.items === true && after.items !== true;
   return [
-    ...below("items", compareItems(before.items, after.items, compare)),
+    ...below("items", isAdded ? finding("SCHEMA_ADDED") : compare(before.items, after.items)),
     ...below("items", compareMembers(before.tuple, after.tuple, { noun: "ITEM", compare })),
     ...compareRest(before, after, "additionalItems", compare),
     ...compareRest(writer, reader, "unevaluatedItems", compare),
@@ -49,8 +50,4 @@ function partsOf(schema: Fields): Parts {
     },
     additionalItems,
   };
-}
-
-function compareItems(writer: Subschema, reader: Subschema, compare: Compare): Findings {
-  return writer === true && reader !== true ? finding("SCHEMA_ADDED") : compare(writer, reader);
 }

@@ -22,6 +22,7 @@ const VALUES: readonly (readonly [schema: string, json: string, bytes: string, a
   [`"int"`, `64`, "8001"],
   [`"long"`, `9223372036854775807`, "feffffffffffffffff01"],
   [`"long"`, `-9223372036854775808`, "ffffffffffffffffff01"],
+  [`"long"`, `1e18`, "8080a0f6f4acdbe01b", `1000000000000000000`],
   [`"long"`, `3.0`, "06", `3`],
   [`"long"`, `1.50e1`, "1e", `15`],
   [`"float"`, `0.1`, "cdcccc3d"],
@@ -105,9 +106,9 @@ Deno.test("what is no value of the schema is refused with its place", () => {
       [
         logical("bytes", "decimal", `,"precision":3,"scale":2`),
         `10.00`,
-        /expected bytes \(decimal\), not 10.00/,
+        /expected bytes \(decimal of precision 3, scale 2\), not 10.00/,
       ],
-      [logical("bytes", "decimal", `,"precision":3,"scale":2`), `0.001`, /expected bytes \(decimal\)/],
+      [logical("bytes", "decimal", `,"precision":3,"scale":2`), `0.001`, /scale 2\), not 0.001/],
       [DECIMAL, `"09"`, /^"09" is ambiguous: it is 9.00 as digits, and 123.45 as bytes/],
       [record(`{"name":"a","type":["null",${DECIMAL}]}`), `{"a":{"bytes":"09"}}`, /^a: "09" is ambiguous/],
       [`["null",${record(`{"name":"x","type":"int"}`)}]`, `{"x":1,"y":2}`, /n.R has no field y/],
@@ -193,4 +194,10 @@ Deno.test("any bytes give a value that has the same meaning when it is written a
     }),
     { numRuns: 5000 },
   );
+});
+
+Deno.test("a refusal says why a value of the right kind does not fit", () => {
+  assert.throws(() => schema(DECIMAL).encode("1.005"), /decimal of precision 8, scale 2\), not 1.005/);
+  assert.throws(() => schema(`["null","string"]`).encode(`"\\ud800"`), /which is not valid Unicode/);
+  assert.throws(() => schema(`"long"`).encode("1e19"), /expected long/);
 });

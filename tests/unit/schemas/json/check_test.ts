@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { decodeText } from "../../../../src/schemas/json_output.ts";
 import { parseJsonSchema } from "../../../../src/schemas/json/json_schema.ts";
 import { SchemaError } from "../../../../src/schemas/schema.ts";
+import { bun } from "../../../conformance/surroundings.ts";
 
 const DRAFT_2020 = "https://json-schema.org/draft/2020-12/schema";
 const NO_REFERENCES = new Map<string, string>();
@@ -233,4 +234,37 @@ Deno.test("integers that are the same double are told apart by limits, constants
     () => parseJsonSchema(`{"maximum":9223372036854775807}`, new Map()).encode("9223372036854775808"),
     /is 9223372036854775808, but must be at most 9223372036854775807/,
   );
+});
+
+Deno.test("a fraction that a double loses does not pass as an integer", () => {
+  const schema = { properties: { id: { type: "integer" }, price: { type: "number", minimum: 1 } } };
+  for (const number of ["9007199254740993.5", "-1.00000000000000000001", "1e-400"]) {
+    assert.equal(problemOf(schema, `{"id":${number}}`), `"/id" has a fraction, but must be of type integer`);
+  }
+  assert.equal(problemOf(schema, `{"id":1.00000000000000000000,"price":1.00000000000000000001}`), "nothing");
+});
+
+Deno.test("a pattern and a format of one string are both checked", () => {
+  const schema = { pattern: "^1", format: "date" };
+  assert.equal(problemOf(schema, `"1999-01-01"`), "nothing");
+  assert.match(problemOf(schema, `"2000-01-01"`), /must match \^1/);
+  assert.match(problemOf(schema, `"1"`), /must be a date/);
+});
+
+Deno.test("a regular expression that JavaScriptCore gives up on never counts as no match", async () => {
+  const script = `
+    const { parseJsonSchema } = await import("./src/schemas/json/json_schema.ts");
+    const [pattern, text] = ["^(a+)+$|secret", "a".repeat(40) + " secret"];
+    for (const [schema, data] of [[{ not: { pattern } }, text], [{ patternProperties: { [pattern]: false } }, { [text]: 1 }]]) {
+      try {
+        parseJsonSchema(JSON.stringify(schema), new Map()).encode(JSON.stringify(data));
+        console.log("accepted");
+      } catch (error) {
+        console.log(error.message);
+      }
+    }`;
+  const cwd = new URL("../../../..", import.meta.url);
+  const { stdout, stderr } = await new Deno.Command(bun.command[0], { args: ["-e", script], cwd }).output();
+  const [output, errors] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
+  assert.match(output!, /^(.*a string cannot be checked: .* backtracks too much\n){2}$/, output! + errors);
 });

@@ -285,3 +285,16 @@ Deno.test("a value never takes bytes of its neighbours, nor is it read with anot
     );
   }
 });
+
+Deno.test("bytes that are not base64 and numbers that are not decimal are refused", () => {
+  const schema = parseProtobuf(
+    `syntax = "proto3"; import "google/protobuf/wrappers.proto";
+    message M { bytes b = 1; repeated int32 i = 2; map<string, int64> m = 3; google.protobuf.BytesValue w = 4; }`,
+    new Map(),
+  );
+  for (const json of [`{"b":"hello world"}`, `{"w":"a b"}`, `{"i":["0x10"]}`, `{"m":{"a":"0b1"}}`]) {
+    assert.throws(() => schema.encode(json), /of the field M\.\w; expected (base64|a decimal number)/, json);
+  }
+  const valid = schema.encode(`{"b":"-_8","i":["-16","1e2"],"w":"AA=="}`);
+  assert.equal(decodeText(schema, valid), `{"b":"+/8=","i":[-16,100],"m":{},"w":"AA=="}`);
+});
