@@ -76,7 +76,8 @@ export const refusals = {
   referenced: (subject: string, version: Shown) =>
     new RegistryError(
       42206,
-      `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}.`,
+      `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}. ` +
+        `Delete the schemas that refer to version ${version} of subject '${subject}' first.`,
     ),
   referencedByDeleted: (subject: string, version: Shown) =>
     new RegistryError(

@@ -2,6 +2,7 @@
 
 import type { Cluster } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
+import { BoundedLog } from "../core/bounded_log.ts";
 import { lazily } from "../core/work/lazily.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Platform } from "../platform/platform.ts";
@@ -33,6 +34,7 @@ export function openRegistry(
     replicationFactor: () =>
       Math.min(config.get("schema.registry.topic.replication.factor"), replicaPlaces()),
   });
+  const limitLog = new BoundedLog(logger, () => platform.clock.monotonicMs(), { maxPerSecond: 1 });
   return new Registry({
     topic,
     loop: platform,
@@ -44,6 +46,8 @@ export function openRegistry(
         maxMs: config.get("schema.job.max.ms"),
         maxMemoryBytes: config.get("schema.job.max.memory.bytes"),
       },
+      onLimit: (job, reason) =>
+        limitLog.write("warn", "a schema job was stopped at its limit", { job, reason }),
       onUnfenced: () =>
         logger.warn(
           "schema jobs run without time and memory limits, because this process may not start " +

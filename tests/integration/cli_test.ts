@@ -119,7 +119,7 @@ integration("what the broker refuses is told with its reason and 1", async () =>
     [["topic", "create", freshTopic(), "-c", "retention.msec=1"], /retention\.msec/],
     [["topic", "alter", topic, "-c", "nosuch.config=1"], /nosuch\.config/],
     [["topic", "delete", freshTopic()], /there is no such topic/],
-    [["topic", "trim", topic, "--before", "0"], /the topic or cluster configs do not allow the request/],
+    [["topic", "trim", topic, "--before", "0"], /only if its cleanup.policy includes delete/],
     [["produce", "not a name"], /expected up to 249 ASCII letters/],
     [["config", "set", "log.dirs=elsewhere", "--broker", "1"], /broker 1: .*\[log\.dirs\]/],
     [["acl", "add", "alice", "read", `topic:${topic}`], /no authorizer/],

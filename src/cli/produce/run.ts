@@ -75,9 +75,9 @@ class Tally {
 
   onFailure(reason: string, count = 1): void {
     this.failed += count;
-    if (this.reasons.length < MAX_LISTED_FAILURES && !this.reasons.includes(reason)) {
-      this.reasons.push(reason);
-    }
+    if (this.reasons.length > MAX_LISTED_FAILURES || this.reasons.includes(reason)) return;
+    const isFull = this.reasons.length === MAX_LISTED_FAILURES;
+    this.reasons.push(isFull ? `only the first ${MAX_LISTED_FAILURES} errors are listed` : reason);
   }
 }
 

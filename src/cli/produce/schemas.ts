@@ -3,7 +3,7 @@
 import type { Cluster } from "../../client/cluster.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
-import { checkWriter, encoded, type Writer } from "../../registry/fence/record_encoder.ts";
+import { checkWriter, encoded, whyNotEncoded, type Writer } from "../../registry/fence/record_encoder.ts";
 import { contextOf, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
@@ -15,6 +15,7 @@ import type { ProduceOptions } from "./command.ts";
 import { type Draft, JsonPart } from "../shared/records/json_record.ts";
 
 const PARTY = "produce";
+const MISMATCH = "does not match its schema";
 
 /** Encodes keys and values with the schemas of one `sluice produce` command. */
 export class RecordWriter {
@@ -82,8 +83,8 @@ export class RecordWriter {
       : "";
     return drafts.map((draft, index) => {
       const [key, value] = [keys[index] ?? null, values[index] ?? null];
-      if (key instanceof SchemaError) return `the key does not match its schema: ${key.message}`;
-      if (value instanceof SchemaError) return `the value does not match its schema: ${value.message}${hint}`;
+      if (key instanceof SchemaError) return `the key ${whyNotEncoded(key, MISMATCH)}`;
+      if (value instanceof SchemaError) return `the value ${whyNotEncoded(value, MISMATCH)}${hint}`;
       return { ...draft, key, value };
     });
   }

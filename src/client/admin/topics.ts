@@ -143,9 +143,17 @@ export function trimPartitions(cluster: Cluster, places: readonly TrimTo[]): Pro
     async ask(brokerId, led) {
       const topics = requestTopics(led, ({ partition, offset }) => ({ partitionIndex: partition, offset }));
       const response = await cluster.send(brokerId, deleteRecordsApi, { topics, timeoutMs });
-      return led.map(partitionFinder(response.topics)).map((found) =>
-        found && { errorCode: found.errorCode, result: found.lowWatermark }
-      );
+      return led.map(partitionFinder(response.topics)).map((found, index) => {
+        if (found?.errorCode === ErrorCode.POLICY_VIOLATION) {
+          const reason = "a compacted topic can be trimmed only if its cleanup.policy includes delete";
+          throw new BrokerError(
+            `trim ${led[index]!.topic}-${led[index]!.partition}`,
+            found.errorCode,
+            reason,
+          );
+        }
+        return found && { errorCode: found.errorCode, result: found.lowWatermark };
+      });
     },
   });
 }

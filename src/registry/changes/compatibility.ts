@@ -136,8 +136,8 @@ async function shown(
   );
   return found.map(({ rule, path, description, info }) => {
     const text = description
-      .replaceAll("the reader schema", `the ${names[0]} schema`)
-      .replaceAll("the writer schema", `the ${names[1]} schema`);
+      .replace(/(?<=[Tt]he )reader(?= schema)/g, names[0])
+      .replace(/(?<=[Tt]he )writer(?= schema)/g, names[1]);
     return reader.source.type === "AVRO"
       ? `{errorType:'${rule}', description:'${text}', additionalInfo:'${info ?? path}'}`
       : `{errorType:"${rule}", description:"${text}"}`;

@@ -36,6 +36,8 @@ export interface FenceParts {
   readonly limits: JobLimits;
   /** Called when the platform cannot start helper processes, so that jobs run in this process without limits. */
   readonly onUnfenced?: () => void;
+  /** Called when a job exceeds a time or memory limit. `party` is the owner of the job. */
+  readonly onLimit?: (party: string, reason: string) => void;
   /** Provides the schema parsers for jobs that run in this process. */
   readonly parserOf?: ParserOf;
 }
@@ -115,7 +117,10 @@ export class Fence {
       }
       return reply;
     } catch (error) {
-      if (error instanceof LimitError) this.#suspects.set(party, this.#parts.platform.clock.monotonicMs());
+      if (error instanceof LimitError) {
+        this.#suspects.set(party, this.#parts.platform.clock.monotonicMs());
+        this.#parts.onLimit?.(party, error.message);
+      }
       this.#remove(seat);
       throw error;
     } finally {

@@ -4,6 +4,7 @@ import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import { bareData, withId } from "../../schemas/wire_format.ts";
 import type { FencedSchema } from "./fenced_schema.ts";
+import { LimitError } from "./helper.ts";
 import { outcomesOf } from "./record_jobs.ts";
 
 /** The schema and options for encoding a key or value. */
@@ -46,8 +47,14 @@ export async function* encoded(
   for await (const outcomes of outcomesOf(items, { task: { kind: "encode" }, party })) {
     yield outcomes.map(({ bytes, problem }) => {
       const { id, schema } = parts[index++]!.writer;
+      if (problem?.kind === "limit") return new LimitError(problem.text, -1);
       if (bytes === null) return new SchemaError(problem!.text);
       return id === null ? bareData(schema.source.type, bytes) : withId(id, bytes);
     });
   }
+}
+
+/** Describes an error of {@link encoded}, as the end of a sentence about the key or value. */
+export function whyNotEncoded(error: SchemaError, mismatch: string): string {
+  return `${error instanceof LimitError ? "cannot be checked" : mismatch}: ${error.message}`;
 }

@@ -7,8 +7,11 @@ import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetche
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { WrittenJson } from "../../core/text/exact_json.ts";
 import { RecordCursor } from "../../records/record.ts";
+import { Pairs } from "../../schemas/pairs.ts";
 import { mayNameSchema, type RecordPart, type SchemaData, schemaDataOf } from "../../schemas/wire_format.ts";
+import { SchemaError } from "../../schemas/schema.ts";
 import type { FencedSchema } from "../fence/fenced_schema.ts";
+import { HelperError } from "../fence/helper.ts";
 import { type Item, JOB_BYTES, JOB_ITEMS, type Outcome, outcomesOf } from "../fence/record_jobs.ts";
 import {
   type FindOptions,
@@ -40,6 +43,8 @@ export interface Decoded<Found extends FoundSchema = FoundSchema> {
   readonly problem: string | null;
   /** Whether decoding exceeded the time or memory limit of the helper process. Such an attempt is slow. */
   readonly isAtLimit?: boolean;
+  /** Whether the only problem is that the record names a different schema than the reader supplied. */
+  readonly isOtherSchema?: boolean;
 }
 
 /** A record with its decoded key and value. The decoded form is absent if the key or value refers to no schema. */
@@ -91,11 +96,15 @@ interface Pending<Found extends FoundSchema> extends Item {
   readonly part: RecordPart;
   /** The registry schema to decode with; null if the user supplied the schema. */
   readonly use: Use<Found> | null;
+  /** The registry schema that the record names, if it differs from the schema that the user supplied. */
+  writer?: Found | undefined;
 }
 
 export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   readonly #maxJsonBytes: number;
   readonly #schemas: FoundSchemas<Found>;
+  /** Whether a schema that the reader supplied equals a schema of the registry. */
+  readonly #isSame = new Pairs<boolean>();
   readonly #atLimit = new Map<string, Decoded<Found>>();
 
   constructor(options: ReadableOptions<Found>) {
@@ -189,7 +198,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     const named = PARTS.map((part) => records.map((one) => schemaDataOf(part, one[part], one.headers)));
     const [keys, values] = await Promise.all(
       PARTS.map((part, at) =>
-        this.#schemas.find(readAs[part] === undefined ? named[at]! : [], { topic, part, maySee })
+        this.#schemas.find(typeof readAs[part] === "string" ? [] : named[at]!, { topic, part, maySee })
       ),
     );
     const pending: Pending<Found>[] = [];
@@ -202,8 +211,17 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
         const data = named[at]![record] ?? null;
         if (typeof chosen === "string") put(held, part, { schema: null, ...readPlain(chosen, bytes) });
         else if (chosen !== undefined) {
-          for (const one of readingsOf(chosen, bytes, data)) {
-            pending.push({ record, part, schema: chosen, bytes: one, use: null });
+          const use = data && (part === "key" ? keys : values)!(data, bytes.length);
+          const writer = use === null || typeof use === "string" ? undefined : use.found;
+          for (const [index, one] of readingsOf(chosen, bytes, data).entries()) {
+            pending.push({
+              record,
+              part,
+              schema: chosen,
+              bytes: one,
+              use: null,
+              writer: index === 0 ? writer : undefined,
+            });
           }
         } else if (data !== null) {
           const use = (part === "key" ? keys : values)!(data, bytes.length);
@@ -218,6 +236,13 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
         }
       }
     });
+    for (const one of pending) {
+      const { schema, writer } = one;
+      if (writer === undefined) continue;
+      const isSame = this.#isSame.get(schema, writer) ??
+        this.#isSame.set(schema, writer, await isSameSchema(schema, writer.schema));
+      if (isSame) one.writer = undefined;
+    }
     return pending;
   }
 }
@@ -244,13 +269,23 @@ function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaDa
   return named === null ? [whole] : [named.data, whole];
 }
 
+/** Whether two schemas differ at most in their layout or references. A schema that cannot be parsed equals no other. */
+async function isSameSchema(a: FencedSchema, b: FencedSchema): Promise<boolean> {
+  try {
+    return await a.textIn("normalized") === await b.textIn("normalized") || await a.isSameInFull(b);
+  } catch (error) {
+    if (error instanceof SchemaError || error instanceof HelperError) return false;
+    throw error;
+  }
+}
+
 /**
  * Picks the successful one of two decoding attempts: with and without a schema id prefix. If both succeeded, reports
  * the data as ambiguous.
  */
 function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Decoded<Found>): Decoded<Found> {
   if (second.problem !== null) return first;
-  if (first.problem !== null) return second;
+  if (first.problem !== null && !first.isOtherSchema) return second;
   return {
     json: null,
     schema: null,
@@ -259,12 +294,17 @@ function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Deco
 }
 
 function decodedOf<Found extends FoundSchema>(
-  { use, schema }: Pending<Found>,
+  { use, schema, writer }: Pending<Found>,
   { bytes, problem }: Outcome,
 ): Decoded<Found> {
   const found = use?.found ?? null;
   if (use?.doubt?.hasNumbers) return { json: null, schema: null, problem: mayBeNumbers(use.found.id) };
-  if (problem === null) return { json: bytes, schema: found, problem };
+  const other = writer && `it was written with schema ${writer.id}, which differs from the given schema`;
+  if (problem === null) {
+    return other === undefined
+      ? { json: bytes, schema: found, problem }
+      : { json: bytes, schema: found, problem: `${other}, so the JSON may be wrong`, isOtherSchema: true };
+  }
   // Discards a partial result from another topic's schema, because arbitrary bytes are often partly valid Avro or
   // Protobuf. JSON is exempt: bytes are never valid JSON by accident.
   const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
@@ -272,7 +312,7 @@ function decodedOf<Found extends FoundSchema>(
   return {
     json: isAccident ? null : bytes,
     schema: found,
-    problem: text,
+    problem: other === undefined ? text : `${text}; ${other}`,
     isAtLimit: problem.kind === "limit",
   };
 }

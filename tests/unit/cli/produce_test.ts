@@ -232,6 +232,8 @@ Deno.test("produce counts what was not stored and ends with 1", async () => {
     assert.match(ran.stderr, /line 2: missing separator ":"/);
     assert.match(ran.stderr, /1 of 3 records were not stored/);
     assert.deepEqual(fake.values("t"), ["1", "2"]);
+    const many = await produce(fake, "t -k :", "none\n".repeat(8));
+    assert.match(many.stderr, /line 5: .*\n.*only the first 5 errors are listed\n.*8 of 8 records/);
     fake.onProduce = () => ErrorCode.INVALID_RECORD;
     const refused = await produce(fake, "t", "x\ny\n");
     assert.equal(refused.code, 1);

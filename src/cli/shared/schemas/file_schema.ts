@@ -19,6 +19,7 @@ export async function schemaOfFile(
   if (reason === null) return { body, schema };
   throw new CommandError([
     `invalid schema in ${file}: ${reason}`,
-    'If the schema has references, register it with "sluice schema register" and pass its subject.',
+    'A schema file cannot have references. Register such a schema with "sluice schema register": ' +
+    "produce then takes its subject, and consume finds it by the id in each record.",
   ]);
 }

@@ -197,5 +197,20 @@ Deno.test("the reader may say what keys and values are", async () => {
     await read(schemaOf(`syntax = "proto3"; message M { int32 a = 1; }`, "PROTOBUF"), 8, 5),
     `{"a":5}`,
   );
-  assert.deepEqual(asked, []);
+  assert.deepEqual(asked, [0, 77], "only what looks like an id is looked up, to compare the schemas");
+});
+
+Deno.test("a given schema that differs from the one that a record names causes a warning", async () => {
+  const record = (...names: string[]) =>
+    JSON.stringify(
+      { type: "record", name: "R", fields: names.map((name) => ({ name, type: "int" })) },
+      null,
+      1,
+    );
+  const { show } = world({ schema: schemaOf(record("a", "b").replace(/\s/g, "")) });
+  const read = (...names: string[]) =>
+    show([withId(1, 2, 4)], { readAs: { value: schemaOf(record(...names)) } });
+  assert.deepEqual(await read("a", "b"), [`{"a":1,"b":2}`]);
+  assert.match((await read("b", "a"))[0]!, /^{"b":1,"a":2}!it was written with schema 1, which differs/);
+  assert.match((await read("a", "b", "c"))[0]!, /^!the given schema: .*; it was written with schema 1/);
 });

@@ -149,9 +149,11 @@ export function Group() {
         <div class="stack">
           <Panel>
             <Empty title={known.value === null ? "Loading" : "There is no such group"}>
-              <p class="quiet">
-                It may have been deleted, or its positions have expired. <a href="#/groups">All groups</a>
-              </p>
+              {known.value !== null && (
+                <p class="quiet">
+                  It may have been deleted, or its positions have expired. <a href="#/groups">All groups</a>
+                </p>
+              )}
             </Empty>
           </Panel>
           <Programs only={groupId} />

@@ -80,7 +80,9 @@ export function Topic() {
         <PageHead title={name} crumb={crumb} />
         <Panel>
           <Empty title={layout.value === null ? "Loading" : "There is no such topic"}>
-            <p class="quiet">It may have been deleted, or its creation is still under way.</p>
+            {layout.value !== null && (
+              <p class="quiet">It may have been deleted, or its creation is still under way.</p>
+            )}
           </Empty>
         </Panel>
       </>
