@@ -59,12 +59,13 @@ Deno.test("fence: a record that passes a limit costs only itself, over HTTP and 
   });
   assert.match(
     written.stderr,
-    /line 3: .* more than 1000 ms of processor time \(schema.job.max.ms\)\n.*1 of 4 records/,
+    /line 3: the value cannot be checked: it needs more than 1000 ms of processor time \(schema.job.max.ms\)\n.*1 of 4 records/,
   );
   const refused = await node.rest.refused(422, "POST", "/topics/t/produce", {
     body: { value: "slow", valueSchema: { id } },
   });
-  assert.match(refused.detail, /schema.job.max.ms/);
+  assert.match(refused.detail, /cannot be checked: .*schema.job.max.ms/);
+  assert.match(node.log.join("\n"), /a schema job was stopped at its limit.*writing t/);
 
   for (const json of [`"slow"`, "5"]) {
     await node.rest.done("POST", "/topics/t/produce", {

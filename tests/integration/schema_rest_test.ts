@@ -164,6 +164,36 @@ Deno.test("rest: records are written with a schema by its id, its subject or its
   assert.deepEqual(await rest.done("GET", "/subjects"), ["j-value", "named", "t-value"]);
 });
 
+Deno.test("rest: a record that was read is encoded again only if its JSON or its schema was changed", async () => {
+  await using node = await startRestNode();
+  const { rest } = node;
+  await register(node, "t-value", "AVRO");
+  await register(node, "j-value", "JSON");
+  const text = `{"value":{"id":9007199254740993,"state":"a"},"valueSchema":{"id":1}}`;
+  await rest.ask("POST", "/topics/t/produce", { text, headers: { "content-type": "application/json" } });
+  // JSON.parse rounds the id. That is not an edit.
+  const [record] = (await rest.done("GET", "/topics/t/records")).records;
+  const edited = { ...record, decodedValue: { id: 2, state: "b" } };
+  const headers = [{ key: "__value_schema_id", valueBase64: "AAAAAAE=" }];
+  const records = [
+    { ...record, decodedValue: { state: "a", id: record.decodedValue.id } },
+    { ...record, valueSchema: { ...record.valueSchema, subject: "of another cluster" } },
+    edited,
+    { ...edited, headers, valueSchema: { subject: "j-value" } },
+  ];
+  await rest.done("POST", "/topics/u/produce", { records });
+  const [original] = await consumed(node, "t");
+  assert.deepEqual((await consumed(node, "u")).map((line) => line.replace(/^(0000000002)\w+/, "$1")), [
+    original,
+    original,
+    `0000000001040262 - {"id":2,"state":"b"}`,
+    `0000000002 - {"id":2,"state":"b"}`,
+  ]);
+  for (const body of [{ ...record, decodedValue: { id: "x" } }, { ...record, valueSchema: { id: 9 } }]) {
+    await rest.refused(422, "POST", "/topics/u/produce", { body });
+  }
+});
+
 Deno.test("rest: many records share a schema, in every way to send them", async () => {
   await using node = await startRestNode();
   const { rest } = node;
@@ -222,6 +252,12 @@ Deno.test("rest: what does not fit a schema is refused with its place, and nothi
   assert.match(await refused(422, { value, valueSchema: { schema: "{" } }), /valueSchema: Invalid schema/);
   assert.match(await refused(409, { value, valueSchema: { schema: `"int"` } }), /incompatible/i);
   assert.equal((await rest.ask("GET", "/topics/t")).status, 404);
+  const choice = (...symbols: string[]) => ({ schema: JSON.stringify({ type: "enum", name: "E", symbols }) });
+  await rest.done("POST", "/subjects/t-key/versions", choice("A", "B"));
+  assert.match(
+    await refused(409, { key: "A", value, keySchema: choice("A") }),
+    /The new schema is missing enum/,
+  );
 });
 
 Deno.test("rest: an answer ends early where schemas make very much of few bytes", async () => {

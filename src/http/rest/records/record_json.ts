@@ -25,7 +25,7 @@ import {
   struct,
 } from "../../../admin/schema.ts";
 import { schemaChoice } from "./write/schema_writer.ts";
-import { bytesOf, shownBytes, type ValueFormat } from "./write/json_values.ts";
+import { bytesOf, headersOf, shownBytes, type ValueFormat } from "./write/json_values.ts";
 
 const base64 = (what: string) =>
   string({ description: `The ${what} as base64, for bytes that are not UTF-8.`, format: "byte" });
@@ -37,6 +37,9 @@ const bytesNote =
  * read a record and send it again unchanged.
  */
 const READ_ONLY = "Part of records that were read; not used.";
+
+const decodedNote = (part: string) =>
+  `Part of records that were read. It is encoded with ${part}Schema if either was changed; otherwise the original bytes are stored.`;
 
 const MAX_HEADERS = 1_000;
 
@@ -70,9 +73,9 @@ export const newRecord = named(
     keyProblem: optional(string({ description: READ_ONLY })),
     valueProblem: optional(string({ description: READ_ONLY })),
     transaction: optional(string({ description: READ_ONLY })),
-    decodedKey: optional(anyJson({ description: `${READ_ONLY} The original bytes of the key are stored.` })),
+    decodedKey: optional(anyJson({ description: decodedNote("key") })),
     decodedValue: optional(
-      anyJson({ description: `${READ_ONLY} The original bytes of the value are stored.` }),
+      anyJson({ description: decodedNote("value") }),
     ),
   }, {
     description: "A record to store, also in the form in which others are read. A null value is a tombstone.",
@@ -87,29 +90,16 @@ export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
   readonly value?: Json | Uint8Array | undefined;
 };
 
-const NO_HEADERS: NonNullable<ProducerRecord["headers"]> = [];
-
 /** Converts a JSON record to a record for the producer. Throws `InvalidValue` if its fields conflict. */
 export function recordOf(given: ReadyRecord, nowMs: number): ProducerRecord & { readonly timestamp: Long } {
   const { partition, headers } = given;
   return {
     key: bytesOf("key", given.key, given.keyBase64),
     value: bytesOf("value", given.value, given.valueBase64),
-    headers: headers === undefined ? NO_HEADERS : headersOf(headers),
+    headers: headersOf(headers),
     partition: partition ?? undefined,
     timestamp: given.timestamp ?? nowMs,
   };
-}
-
-function headersOf(headers: NonNullable<NewRecord["headers"]>): NonNullable<ProducerRecord["headers"]> {
-  if (Array.isArray(headers)) {
-    return (headers as readonly Infer<typeof header>[]).map(({ key, value, valueBase64 }) => ({
-      key,
-      value: bytesOf("value", value, valueBase64),
-    }));
-  }
-  const entries = Object.entries(headers as Readonly<Record<string, Json>>);
-  return entries.map(([key, value]) => ({ key, value: bytesOf(key, value, undefined) }));
 }
 
 const usedSchema = named(

@@ -6,12 +6,13 @@ Deno.test("a producer makes way for a new one after 1,000 topics, and both store
   const fake = new FakeCluster();
   const cluster = fake.client();
   const producers = new Producers(() => cluster, false);
-  const store = async (topic: string) => {
-    const producer = producers.of("all");
-    await producer.send(topic, { key: null, value: new Uint8Array(1), headers: [] });
-    await producer.flush();
-    return producer;
-  };
+  const record = { key: null, value: new Uint8Array(1), headers: [] };
+  const store = (topic: string) =>
+    producers.use({ topic, acks: "all" }, [record], async (producer) => {
+      await producer.send(topic, record);
+      await producer.flush();
+      return producer;
+    });
   fake.createTopic("t0");
   const first = await store("t0");
   for (let index = 1; index <= 1_000; index++) {
@@ -22,5 +23,30 @@ Deno.test("a producer makes way for a new one after 1,000 topics, and both store
   assert.notEqual(await store("t0"), first);
   assert.equal(fake.topics.get("t0")?.partitions[0]?.batches.length, 2);
   cluster.close();
+  fake.close();
+});
+
+Deno.test("a request whose schema check is slow shares its connection with no other topic", () => {
+  const fake = new FakeCluster();
+  const clients: ReturnType<typeof fake.client>[] = [];
+  const producers = new Producers(() => clients[clients.push(fake.client()) - 1]!, false);
+  /** Returns the producer of a request that never ends. */
+  const hold = (topic: string, value: Uint8Array) => {
+    let used: unknown;
+    void producers.use(
+      { topic, acks: "all" },
+      [{ key: null, value }],
+      (one) => new Promise(() => used = one),
+    );
+    return used;
+  };
+  const [named, plain] = [Uint8Array.of(0, 0, 0, 0, 1, 2), Uint8Array.of(65)];
+  const costly = new Set(Array.from({ length: 50 }, () => hold("costly", named)));
+  assert.equal(costly.size, 2);
+  assert.ok(!costly.has(hold("other", named)) && !costly.has(hold("other", plain)));
+  assert.equal(hold("a", plain), hold("b", plain), "records without a schema still share batches");
+  for (let index = 0; index < 100; index++) assert.ok(!costly.has(hold(`t${index}`, named)));
+  assert.equal(clients.length, 17, "the number of connections is bounded");
+  for (const client of clients) client.close();
   fake.close();
 });

@@ -3,6 +3,8 @@
  * UTF-8 bytes, and any other value for its JSON text. Bytes that are not text go into another field as base64.
  */
 
+import type { ProducerRecord } from "../../../../client/producer/options.ts";
+import type { NewRecord } from "../record_json.ts";
 import { isUtf8 } from "node:buffer";
 import { CHUNK_BYTES, LongString } from "../../../json.ts";
 import type { Json } from "../../../../admin/schema.ts";
@@ -80,4 +82,19 @@ function jsonOf(text: string): Json {
   } catch {
     return text;
   }
+}
+
+const NO_HEADERS: NonNullable<ProducerRecord["headers"]> = [];
+
+/** Converts the headers of a JSON record to bytes. Throws `InvalidValue`. */
+export function headersOf(headers: NewRecord["headers"]): NonNullable<ProducerRecord["headers"]> {
+  if (headers === undefined) return NO_HEADERS;
+  if (Array.isArray(headers)) {
+    return headers.map(({ key, value, valueBase64 }) => ({
+      key,
+      value: bytesOf("value", value, valueBase64),
+    }));
+  }
+  const entries = Object.entries(headers as Readonly<Record<string, Json>>);
+  return entries.map(([key, value]) => ({ key, value: bytesOf(key, value, undefined) }));
 }

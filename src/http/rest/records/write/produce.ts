@@ -21,7 +21,7 @@ import {
   struct,
   withDefault,
 } from "../../../../admin/schema.ts";
-import { acksNames } from "./producers.ts";
+import { acksNames, type Producers, type ProduceTarget } from "./producers.ts";
 import { newRecords, recordsOf, recordsOfLines, type SentRecord } from "../read_records.ts";
 import { newRecord } from "../record_json.ts";
 
@@ -95,18 +95,19 @@ export const produceRoute = route({
     const records = contentTypeOf(request) === LINES_TYPE
       ? recordsOfLines(text, to)
       : recordsOf(await parseLargeJson(text, rest.http), to);
-    return await produceAll(rest.producers.of(acks), topic, await records);
+    return await produceAll(rest.producers, { topic, acks }, await records);
   },
 });
 
 /** Stores one or more records and returns the result of each. Throws when none was stored. */
 export async function produceAll(
-  producer: Producer,
-  topic: string,
+  producers: Producers,
+  target: ProduceTarget,
   records: SentRecord | readonly SentRecord[],
 ) {
-  if (isList(records)) return await produceMany(producer, topic, records);
-  const result = await store(producer, topic, records);
+  const { topic } = target;
+  if (isList(records)) return await producers.use(target, records, (one) => produceMany(one, topic, records));
+  const result = await producers.use(target, [records], (one) => store(one, topic, records));
   if (result.error !== null) throw result.error;
   return { status: 200, body: { topic, ...placeOf(result, records) } };
 }

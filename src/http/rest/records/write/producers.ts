@@ -2,17 +2,27 @@
  * The producers of the REST interface: one for each acks setting, shared by all requests. Records that arrive in the
  * same iteration of the event loop go into one batch per partition. So a thousand single-record requests cause only a
  * few appends.
+ *
+ * Records that name a schema use other producers, called lanes. A broker may need seconds to validate such a record,
+ * and it answers the requests of a connection in order.
  */
 
 import type { Cluster } from "../../../../client/cluster.ts";
 import { Producer } from "../../../../client/producer/producer.ts";
 import type { Timers } from "../../../../platform/platform.ts";
 import { within } from "../../../../platform/time/within.ts";
-import type { ProducerOptions } from "../../../../client/producer/options.ts";
+import type { ProducerOptions, ProducerRecord } from "../../../../client/producer/options.ts";
+import { schemaDataOf } from "../../../../schemas/wire_format.ts";
 
 /** The values of acks in a query. */
 export const acksNames = ["all", "1", "0"] as const;
 export type AcksName = (typeof acksNames)[number];
+
+/** The topic and the acks setting of a produce request. */
+export interface ProduceTarget {
+  readonly topic: string;
+  readonly acks: AcksName;
+}
 
 const acksOf: Readonly<Record<AcksName, -1 | 0 | 1>> = { all: -1, "1": 1, "0": 0 };
 
@@ -38,10 +48,27 @@ const MAX_TOPICS = 1_000;
 /** How long shutdown waits for pending records to be stored, in milliseconds. */
 const CLOSE_MS = 1_000;
 
+/** The maximum number of lanes for each acks setting, and how many of them one topic may use at a time. */
+const MAX_LANES = 16;
+const MAX_LANES_OF_TOPIC = 2;
+
+/** A producer and the requests that are using it. */
+interface Lane {
+  producer: Producer | null;
+  /** The topic for which the lane was taken when it was idle. */
+  topic: string;
+  requests: number;
+}
+
+const newLane = (): Lane => ({ producer: null, topic: "", requests: 0 });
+
 export class Producers {
   readonly #open: () => Cluster;
   readonly #createsTopics: boolean;
-  readonly #producers = new Map<AcksName, Producer>();
+  /** For each acks setting, the producer of records without a schema, and the lanes of the other records. */
+  readonly #byAcks = new Map(
+    acksNames.map((acks) => [acks, { plain: newLane(), lanes: Array.from({ length: MAX_LANES }, newLane) }]),
+  );
 
   constructor(open: () => Cluster, createsTopics: boolean) {
     this.#open = open;
@@ -50,23 +77,48 @@ export class Producers {
 
   /** Closes the producers. Waits briefly for pending records, and then aborts the rest. */
   async close(timers: Timers): Promise<void> {
-    const producers = [...this.#producers.values()];
+    const producers = [...this.#byAcks.values()].flatMap(({ plain, lanes }) => [plain, ...lanes])
+      .flatMap(({ producer }) => producer ?? []);
     await within(timers, CLOSE_MS, Promise.all(producers.map((one) => one.close())));
     for (const producer of producers) producer.abort();
   }
 
-  /** Returns the shared producer for an acks setting, and creates it if needed. */
-  of(acks: AcksName): Producer {
-    let producer = this.#producers.get(acks);
-    const isWorn = producer !== undefined && producer.topicCount > MAX_TOPICS && producer.bufferedBytes === 0;
-    if (producer === undefined || isWorn) {
-      producer = new Producer(this.#open(), {
-        ...options,
-        acks: acksOf[acks],
-        createsTopics: this.#createsTopics,
-      });
-      this.#producers.set(acks, producer);
+  /** Calls `send` with the producer for the records of one request. */
+  async use<T>(
+    { topic, acks }: ProduceTarget,
+    records: readonly ProducerRecord[],
+    send: (producer: Producer) => Promise<T>,
+  ): Promise<T> {
+    const { plain, lanes } = this.#byAcks.get(acks)!;
+    const lane = records.some(namesSchema) ? laneFor(topic, lanes) : plain;
+    if (lane.requests++ === 0) lane.topic = topic;
+    try {
+      return await send(this.#producerOf(lane, acks));
+    } finally {
+      lane.requests--;
     }
-    return producer;
   }
+
+  #producerOf(lane: Lane, acks: AcksName): Producer {
+    const { producer } = lane;
+    if (producer !== null && (producer.topicCount <= MAX_TOPICS || producer.bufferedBytes > 0)) {
+      return producer;
+    }
+    return lane.producer = new Producer(this.#open(), {
+      ...options,
+      acks: acksOf[acks],
+      createsTopics: this.#createsTopics,
+    });
+  }
+}
+
+function namesSchema({ key, value, headers = [] }: ProducerRecord): boolean {
+  return (schemaDataOf("key", key, headers) ?? schemaDataOf("value", value, headers)) !== null;
+}
+
+/** Returns an idle lane if the topic may take one. Otherwise returns the least busy lane, preferably of the topic. */
+function laneFor(topic: string, lanes: readonly Lane[]): Lane {
+  const own = lanes.filter((lane) => lane.requests > 0 && lane.topic === topic);
+  const idle = own.length < MAX_LANES_OF_TOPIC ? lanes.find((lane) => lane.requests === 0) : undefined;
+  return idle ?? (own.length > 0 ? own : lanes).reduce((a, b) => b.requests < a.requests ? b : a);
 }

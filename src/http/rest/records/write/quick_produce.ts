@@ -3,13 +3,12 @@
  * normal route, which gives the same responses.
  */
 
-import type { Producer } from "../../../../client/producer/producer.ts";
 import type { App } from "../../../app.ts";
 import { jsonText } from "../../../json.ts";
 import type { RestContext } from "../../context.ts";
 import { parseJson } from "../../body/body.ts";
 import { problemAnswer } from "../../serve.ts";
-import { type AcksName, acksNames } from "./producers.ts";
+import { type AcksName, acksNames, type ProduceTarget } from "./producers.ts";
 import { produceAll } from "./produce.ts";
 import { recordsOf } from "../read_records.ts";
 import type { Destination } from "./schema_writer.ts";
@@ -34,7 +33,7 @@ const acksByQuery: ReadonlyMap<string, AcksName> = new Map([
  * Parses the topic and acks setting from a produce URL. Returns null for other URLs, and for URLs with additional
  * parameters.
  */
-export function produceTarget(url: string): { readonly topic: string; readonly acks: AcksName } | null {
+export function produceTarget(url: string): ProduceTarget | null {
   const queryAt = url.indexOf("?");
   const end = queryAt < 0 ? url.length : queryAt;
   if (!url.endsWith(SUFFIX, end)) return null;
@@ -56,16 +55,16 @@ export function quickProduce(
     if (target === null || headers.get("content-type") !== "application/json") return null;
     const length = headers.get("content-length");
     if (length === null || Number(length) > MAX_BYTES || headers.has("content-encoding")) return null;
-    return answer(request, rest.producers.of(target.acks), { rest, sender, topic: target.topic });
+    return answer(request, target, { rest, sender, topic: target.topic });
   };
 }
 
-async function answer(request: Request, producer: Producer, to: Destination): Promise<Response> {
-  const { rest, topic } = to;
+async function answer(request: Request, target: ProduceTarget, to: Destination): Promise<Response> {
+  const { rest } = to;
   try {
     rest.checkServing();
     const records = await recordsOf(parseJson(await rest.bodies.read(request, MAX_BYTES)), to);
-    const { status, body } = await produceAll(producer, topic, records);
+    const { status, body } = await produceAll(rest.producers, target, records);
     return new Response(jsonText(body), { status, headers: HEADERS });
   } catch (error) {
     return problemAnswer(rest, "produce", error, request.url);

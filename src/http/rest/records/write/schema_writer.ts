@@ -8,6 +8,7 @@ import {
   checkWriter,
   encoded,
   type Unwritten,
+  whyNotEncoded,
   type Writer,
 } from "../../../../registry/fence/record_encoder.ts";
 import type { Column, FoundSchema } from "../../../../registry/reading/found_schemas.ts";
@@ -35,6 +36,7 @@ import {
   struct,
 } from "../../../../admin/schema.ts";
 import type { NewRecord, ReadyRecord } from "../record_json.ts";
+import { decodedOf, originalOf, withNewBytes, withoutUnchanged } from "./copied_records.ts";
 
 /** How many different schemas the records of one request may name. */
 const MAX_SCHEMAS = 100;
@@ -76,27 +78,20 @@ export type Write = (record: NewRecord) => ReadyRecord;
  * record specifies a schema. Rejects with a {@link Problem}.
  */
 export function writerFor(records: readonly NewRecord[], to: Destination): Promise<Write> | null {
-  const hasSchemas = records.some((one) => PARTS.some((part) => choiceOf(one, part) !== undefined));
+  const hasSchemas = records.some((one) => PARTS.some((part) => one[`${part}Schema`] !== undefined));
   return hasSchemas ? openWriter(records, to) : null;
 }
 
-/**
- * Returns the schema to encode the key or value with. Returns undefined for a record copied from a read response,
- * because its bytes are already encoded.
- */
-function choiceOf(record: NewRecord, part: RecordPart): SchemaChoice | undefined {
-  const decoded = part === "key" ? record.decodedKey : record.decodedValue;
-  return decoded === undefined ? record[`${part}Schema`] : undefined;
-}
-
 async function openWriter(records: readonly NewRecord[], to: Destination): Promise<Write> {
-  const parts = await runSteps(partsOf(records, to), { loop: to.rest.http, what: "reading records" });
+  const party = `writing ${to.topic}`;
+  const all = await runSteps(partsOf(records, to), { loop: to.rest.http, what: "reading records" });
+  const parts = await withoutUnchanged(all, party);
   const results = {
     key: new Map<NewRecord, Uint8Array | SchemaError>(),
     value: new Map<NewRecord, Uint8Array | SchemaError>(),
   };
   let done = 0;
-  for await (const some of encoded(parts, `writing ${to.topic}`)) {
+  for await (const some of encoded(parts, party)) {
     for (const result of some) {
       const { part, record } = parts[done++]!;
       results[part].set(record, result);
@@ -105,17 +100,17 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
     if (some.some((one) => one instanceof SchemaError)) break;
   }
   return (record) => {
-    const written: Partial<Record<RecordPart, Uint8Array>> = {};
+    let written: ReadyRecord = record;
     for (const part of PARTS) {
-      if (choiceOf(record, part) === undefined) continue;
-      checkAlone(record, part);
+      if (record[`${part}Schema`] === undefined) continue;
+      if (decodedOf(record, part) === undefined) checkAlone(record, part);
       const result = results[part].get(record);
       if (result instanceof SchemaError) {
-        throw new InvalidValue(`does not fit its schema: ${result.message}`).inside(part);
+        throw new InvalidValue(whyNotEncoded(result, "does not fit its schema")).inside(part);
       }
-      if (result !== undefined) written[part] = result;
+      if (result !== undefined) written = withNewBytes(written, part, result);
     }
-    return { ...record, ...written };
+    return written;
   };
 }
 
@@ -123,14 +118,17 @@ async function openWriter(records: readonly NewRecord[], to: Destination): Promi
 function* partsOf(
   records: readonly NewRecord[],
   to: Destination,
-): Steps<(Unwritten & { record: NewRecord; part: RecordPart })[]> {
+): Steps<(Unwritten & { record: NewRecord; part: RecordPart; original: Uint8Array | null })[]> {
   const parts = [];
-  const writers = { key: new Map<SchemaChoice, Writer>(), value: new Map<SchemaChoice, Writer>() };
+  const writers = {
+    key: new Map<SchemaChoice, Writer | Problem>(),
+    value: new Map<SchemaChoice, Writer | Problem>(),
+  };
   /** Caches writers by the JSON text of the schema choice, so that each schema is looked up once per request. */
-  const byText = new Map<string, Writer>();
+  const byText = new Map<string, Writer | Problem>();
   for (const record of records) {
     for (const part of PARTS) {
-      const choice = choiceOf(record, part);
+      const choice = record[`${part}Schema`];
       if (choice === undefined) continue;
       if (!writers[part].has(choice)) {
         const text = `${part} ${JSON.stringify(choice)}`;
@@ -140,10 +138,16 @@ function* partsOf(
         byText.set(text, byText.get(text) ?? (yield* waitFor(findWriter(choice, part, to))));
         writers[part].set(choice, byText.get(text)!);
       }
-      const value = record[part] ?? null;
-      if (value !== null) {
-        parts.push({ record, part, writer: writers[part].get(choice)!, json: printExact(value) });
+      const writer = writers[part].get(choice)!;
+      const original = originalOf(record, part);
+      if (writer instanceof Problem) {
+        // A copied record keeps its bytes, also in a cluster that lacks its schema.
+        if (original === null) throw writer;
+        continue;
       }
+      const decoded = decodedOf(record, part);
+      const value = decoded === undefined ? record[part] ?? undefined : decoded;
+      if (value !== undefined) parts.push({ record, part, writer, json: printExact(value), original });
     }
     yield;
   }
@@ -164,7 +168,12 @@ function checkAlone(record: NewRecord, part: RecordPart): void {
   }
 }
 
-async function findWriter(choice: SchemaChoice, part: RecordPart, to: Destination): Promise<Writer> {
+/** Resolves to the writer for a schema, or to the reason why that schema cannot be used. */
+async function findWriter(
+  choice: SchemaChoice,
+  part: RecordPart,
+  to: Destination,
+): Promise<Writer | Problem> {
   const { http } = to.rest;
   try {
     const { id, schema } = "schemas" in http
@@ -174,12 +183,12 @@ async function findWriter(choice: SchemaChoice, part: RecordPart, to: Destinatio
     await checkWriter(writer, `writing ${to.topic}`);
     return writer;
   } catch (error) {
-    if (error instanceof SchemaError) throw new Problem(422, `${part}Schema: ${error.message}`);
+    if (error instanceof SchemaError) return new Problem(422, `${part}Schema: ${error.message}`);
     if (!(error instanceof RegistryError)) throw error;
     const status = error.code >= 50_000
       ? 503
       : ([403, 409] as const).find((one) => String(error.code).startsWith(String(one))) ?? 422;
-    throw new Problem(status, `${part}Schema: ${error.message}`);
+    return new Problem(status, `${part}Schema: ${error.message}`);
   }
 }
 

@@ -1,0 +1,76 @@
+/**
+ * Records that were read and are sent again. They have both bytes and decoded JSON. The bytes are stored unchanged,
+ * unless the sender has edited the JSON or has chosen another schema.
+ */
+
+import { decodeUtf8 } from "../../../../core/bytes/utf8.ts";
+import type { Writer } from "../../../../registry/fence/record_encoder.ts";
+import { outcomesOf } from "../../../../registry/fence/record_jobs.ts";
+import { printTree } from "../../../../schemas/json/text.ts";
+import { MAX_JSON_BYTES } from "../../../../schemas/schema.ts";
+import { type RecordPart, SCHEMA_HEADERS, schemaDataOf } from "../../../../schemas/wire_format.ts";
+import { InvalidValue } from "../../../../admin/schema.ts";
+import type { NewRecord, ReadyRecord } from "../record_json.ts";
+import { bytesOf, headersOf } from "./json_values.ts";
+
+export function decodedOf(record: NewRecord, part: RecordPart): NewRecord["decodedValue"] {
+  return part === "key" ? record.decodedKey : record.decodedValue;
+}
+
+/**
+ * Returns the encoded data of a copied key or value, without its schema id. Returns null if it is not a copy, or if its
+ * `keySchema` or `valueSchema` is not the one that it was read with.
+ */
+export function originalOf(record: NewRecord, part: RecordPart): Uint8Array | null {
+  const id = record[`${part}Schema`]?.id;
+  if (id === undefined || decodedOf(record, part) === undefined) return null;
+  try {
+    const bytes = bytesOf(part, record[part], record[`${part}Base64`]);
+    const named = schemaDataOf(part, bytes, headersOf(record.headers));
+    // A response gives the id of the schema even if the record has a GUID.
+    return named !== null && (named.schema === id || typeof named.schema === "string") ? named.data : null;
+  } catch (error) {
+    // Invalid bytes are replaced by the encoded JSON. Invalid headers are refused later, with their position.
+    if (error instanceof InvalidValue) return null;
+    throw error;
+  }
+}
+
+/** Removes the keys and values whose JSON is still what their original data decodes to. */
+export async function withoutUnchanged<
+  Part extends { readonly writer: Writer; readonly json: string; readonly original: Uint8Array | null },
+>(parts: readonly Part[], party: string): Promise<Part[]> {
+  const copies = parts.filter(({ original }) => original !== null);
+  const items = copies.map(({ writer, original }) => ({ schema: writer.schema, bytes: original! }));
+  const unchanged = new Set<Part>();
+  let done = 0;
+  for await (
+    const some of outcomesOf(items, { task: { kind: "decode", maxJsonBytes: MAX_JSON_BYTES }, party })
+  ) {
+    for (const { bytes } of some) {
+      const copy = copies[done++]!;
+      if (bytes !== null && isSameJson(decodeUtf8(bytes, 0, bytes.length), copy.json)) unchanged.add(copy);
+    }
+  }
+  return parts.filter((one) => !unchanged.has(one));
+}
+
+/** Ignores the order of fields and the digits beyond a double, because many JSON libraries change both. */
+function isSameJson(a: string, b: string): boolean {
+  const plain = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
+  return a === b || plain(a) === plain(b);
+}
+
+/** Replaces a key or value with newly encoded bytes, and removes the header that names its previous schema. */
+export function withNewBytes(record: ReadyRecord, part: RecordPart, bytes: Uint8Array): ReadyRecord {
+  const { headers } = record;
+  const isKept = (name: string) => name !== SCHEMA_HEADERS[part];
+  return {
+    ...record,
+    [part]: bytes,
+    [`${part}Base64`]: undefined,
+    headers: Array.isArray(headers)
+      ? headers.filter(({ key }) => isKept(key))
+      : headers && Object.fromEntries(Object.entries(headers).filter(([name]) => isKept(name))),
+  };
+}
