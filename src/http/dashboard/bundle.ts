@@ -376,10 +376,16 @@ function longOf(value) {
     return parseLong(String(value));
   if (!(value instanceof WrittenNumber))
     return null;
-  const number = Number(value.text);
-  const [, whole = "", fraction = "", exponent = 0] = /(\\d+)\\.?(\\d*)(?:e(.+))?/i.exec(value.text) ?? [];
-  const hasFraction = /[1-9]/.test((whole + fraction).slice(Math.max(0, whole.length + Number(exponent))));
-  return parseLong(value.text) ?? (Number.isSafeInteger(number) && !hasFraction ? number : null);
+  const { whole, hasFraction } = splitNumber(value.text);
+  return hasFraction ? null : parseLong(whole);
+}
+function splitNumber(text) {
+  const [, sign, before = "", after = "", exponent = 0] = /(-?)(\\d+)\\.?(\\d*)(?:e(.+))?/i.exec(text) ?? [];
+  const digits = (before + after).replace(/^0+/, "");
+  const point = digits === "" ? 0 : Math.max(0, digits.length - after.length + Number(exponent));
+  const length = Math.min(point, 40);
+  const whole = sign + (digits.slice(0, length).padEnd(length, "0") || "0");
+  return { whole, hasFraction: /[1-9]/.test(digits.slice(point)) };
 }
 var MAX_NESTING = 512;
 function parseExact(text) {
@@ -4452,7 +4458,7 @@ function Group() {
             /* @__PURE__ */ jsx(Panel, {
               children: /* @__PURE__ */ jsx(Empty, {
                 title: groups.value === null ? "Loading" : "There is no such group",
-                children: /* @__PURE__ */ jsxs("p", {
+                children: groups.value !== null && /* @__PURE__ */ jsxs("p", {
                   class: "quiet",
                   children: [
                     "It may have been deleted, or its positions have expired. ",
@@ -6968,7 +6974,7 @@ function Topic() {
         /* @__PURE__ */ jsx(Panel, {
           children: /* @__PURE__ */ jsx(Empty, {
             title: layout.value === null ? "Loading" : "There is no such topic",
-            children: /* @__PURE__ */ jsx("p", {
+            children: layout.value !== null && /* @__PURE__ */ jsx("p", {
               class: "quiet",
               children: "It may have been deleted, or its creation is still under way."
             })

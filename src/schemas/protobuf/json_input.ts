@@ -13,7 +13,8 @@ const GOOGLE = "google.protobuf.";
 /** The well-known types that hold arbitrary JSON. They store all numbers as doubles. */
 const ANY_JSON = new Set(["Value", "Struct", "ListValue"].map((name) => GOOGLE + name));
 const BASE64 = /^[\w+/-]*={0,2}$/;
-const NUMBER = /^(?:[+-]?[\d.]+(?:[eE][+-]?\d+)?|NaN|-?Infinity)$/;
+/** The library itself refuses most other texts as numbers, and its message names the type. */
+const NUMBER = /^(?!0[xob])\S+$/i;
 const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
 
 /**
