@@ -11,7 +11,9 @@ export const yesFlag = toggle(["-y", "--yes"], message`Delete without asking.`);
 /** Asks the user to confirm an action such as "delete 3 topics". Throws unless the user agrees. */
 export async function confirm(action: string, context: CliContext): Promise<void> {
   const { stdin } = context.process;
-  if (!stdin.isTerminal) throw new UsageError(`no terminal to confirm; add --yes to ${action}`);
+  if (!stdin.isTerminal) {
+    throw new UsageError(`cannot ask for confirmation without a terminal; add --yes to ${action}`);
+  }
   await say(context, `Really ${action}? [y/N] `);
   const answer = new TextDecoder().decode(await readLine(stdin));
   if (!/^\s*y(es)?\s*$/i.test(answer)) throw new CommandError("not confirmed; nothing was changed");

@@ -88,7 +88,7 @@ export class LogReports {
     if (event.kind === "damaged") return this.#logger.error("a log is damaged", fields);
     if (event.kind === "repaired") return this.#logger.warn("repaired a log", fields);
     if (event.kind === "lost") return this.#logger.error("records are lost", fields);
-    if (event.kind === "uncleanable") return this.#logger.warn("a log is not compacted", fields);
+    if (event.kind === "uncleanable") return this.#logger.warn("a log cannot be compacted", fields);
     if (event.kind === "compacted") return this.#logger.debug("compacted a log", fields);
     if (event.kind === "unflushed") {
       return this.#logger.warn(

@@ -49,7 +49,7 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
   );
   const controllerPort = Number(entries.get("controller.port") ?? 0);
   if (!Number.isInteger(controllerPort) || controllerPort < 0 || controllerPort > 65535) {
-    throw new UsageError(`read ${path}: invalid controller.port "${entries.get("controller.port")}"`);
+    throw new UsageError(`cannot read ${path}: invalid controller.port "${entries.get("controller.port")}"`);
   }
   const controllers = (entries.get("controllers") ?? "").split(",").filter((one) => one !== "");
   const logDirs = [...entries].flatMap(([name, value]): [string, Uuid][] =>

@@ -37,7 +37,7 @@ export async function restoreMetas(
   if (!hasMetaProperties(disk, metadata) && disk.exists(`${metadata}/${METADATA_LOG}`)) {
     if (meta === undefined) {
       throw new UsageError(
-        `${metadata}/${META_PROPERTIES} is missing, so the owner of the data is unknown: restore it with ` +
+        `${metadata}/${META_PROPERTIES} is missing, so the node id and cluster id of the data are unknown; recreate the file with ` +
           "version=1 and the previous node.id, cluster.id and directory.id",
       );
     }

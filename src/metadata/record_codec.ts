@@ -75,19 +75,19 @@ export function encodeMetadataRecord(
 
 /** Decodes a record value. Throws {@link DecodeError}: metadata records that cannot be read must not be skipped. */
 export function decodeMetadataRecord(value: Uint8Array | null): MetadataRecord {
-  if (value === null) throw new DecodeError("read metadata record: its value is null");
+  if (value === null) throw new DecodeError("cannot read metadata record: its value is null");
   const reader = new ByteReader(value);
   const { apiKey, version } = readFrame(reader);
   const type = byApiKey.get(apiKey);
-  if (type === undefined) throw new DecodeError(`read metadata record: unknown type ${apiKey}`);
+  if (type === undefined) throw new DecodeError(`cannot read metadata record: unknown type ${apiKey}`);
   if (!inRange(version, type.message.versions)) {
     throw new DecodeError(
-      `read ${type.name}: unsupported version ${version}; expected 0-${type.message.versions.max}`,
+      `cannot read ${type.name}: unsupported version ${version}; expected 0-${type.message.versions.max}`,
     );
   }
   const data = codecOf(type.message, version).decode(reader);
   if (reader.remaining > 0) {
-    throw new DecodeError(`read ${type.name}: ${reader.remaining} unexpected trailing bytes`);
+    throw new DecodeError(`cannot read ${type.name}: ${reader.remaining} unexpected trailing bytes`);
   }
   if (type.name === "UserScramCredentialRecord") copyBytes(data);
   return { type: type.name, data } as MetadataRecord;

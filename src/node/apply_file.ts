@@ -41,13 +41,13 @@ export async function applyAtStart(
         for (const { changes, run } of await plan(options)) {
           await run();
           for (const { details, ...change } of changes) {
-            logger.info("applied a change of the cluster file", { ...change, details: details.join(", ") });
+            logger.info("applied a change from the cluster file", { ...change, details: details.join(", ") });
           }
         }
         return;
       } catch (error) {
         if (!mayPass(error, config) || !await retries.next()) throw error;
-        logger.info("retrying the cluster file", { reason: messageOf(error) });
+        logger.info("failed to apply the cluster file; retrying", { reason: messageOf(error) });
       }
     }
   } finally {

@@ -104,7 +104,7 @@ const fixedBytes: Partial<Record<Field["type"], number>> = {
 const PLAIN_STEP = 64;
 
 function nullNotAllowed(what: string): never {
-  throw new DecodeError(`read ${what}: null is not allowed in this version`);
+  throw new DecodeError(`cannot read ${what}: null is not allowed in this version`);
 }
 
 function nullGiven(what: string): never {

@@ -34,7 +34,7 @@ export function encodeFramed<M extends Message>(
 export function readFrame(reader: ByteReader): RecordFrame {
   const frame = reader.readUvarint();
   if (frame !== FRAME_VERSION) {
-    throw new DecodeError(`read metadata record: unsupported frame version ${frame}, expected 1`);
+    throw new DecodeError(`cannot read metadata record: unsupported frame version ${frame}, expected 1`);
   }
   return { apiKey: reader.readUvarint(), version: reader.readUvarint() };
 }

@@ -78,7 +78,7 @@ export function quorumVoters(config: BrokerConfig): Voter[] {
     const at = text.indexOf("@");
     const id = Number(text.slice(0, at));
     if (at < 1 || !Number.isSafeInteger(id) || id < 0) {
-      throw new UsageError(`read controller.quorum.voters "${text}": expected ID@HOST:PORT`);
+      throw new UsageError(`cannot read controller.quorum.voters "${text}": expected ID@HOST:PORT`);
     }
     const endpoint = parseEndpoint("controller.quorum.voters", name, text.slice(at + 1));
     return { id: id as NodeId, directoryId: ZERO_UUID, endpoints: [endpoint], ...SUPPORTED_KRAFT_VERSIONS };
@@ -88,7 +88,9 @@ export function quorumVoters(config: BrokerConfig): Voter[] {
 function parseEndpoint(key: string, name: string, text: string): Endpoint {
   const match = /^\[?([^\]]+?)\]?:(\d+)$/.exec(text);
   const port = Number(match?.[2]);
-  if (match === null || port > 65535) throw new UsageError(`read ${key} "${text}": expected host:port`);
+  if (match === null || port > 65535) {
+    throw new UsageError(`cannot read ${key} "${text}": expected host:port`);
+  }
   return { name, host: match[1]!, port };
 }
 

@@ -26,7 +26,7 @@ export function imageOfLog(
     // An empty read means that the log was truncated meanwhile. This can happen because uncommitted records are read
     // too.
     if (bytes.length === 0) {
-      throw new DecodeError(`read metadata log at ${offset}: it was truncated during the read`);
+      throw new DecodeError(`cannot read metadata log at ${offset}: it was truncated during the read`);
     }
     return bytes;
   };

@@ -454,5 +454,5 @@ export function* batches(
   const cursor = new BatchCursor(bytes);
   while (cursor.next()) yield new BatchView(bytes, cursor.at);
   if (cursor.fault === null || (cursor.fault === "truncated" && options.partialEnd === true)) return;
-  throw new DecodeError(`read record batch at ${cursor.nextAt}: ${cursor.fault}`);
+  throw new DecodeError(`cannot read record batch at ${cursor.nextAt}: ${cursor.fault}`);
 }

@@ -27,11 +27,11 @@ export interface ControlRecordKey {
 /** Reads the key of a control record; throws {@link DecodeError} when it is not a control key. */
 export function readControlKey(key: Uint8Array | null): ControlRecordKey {
   if (key === null || key.length < 4) {
-    throw new DecodeError("read control record: its key is shorter than 4 bytes");
+    throw new DecodeError("cannot read control record: its key is shorter than 4 bytes");
   }
   const reader = new ByteReader(key);
   const version = reader.readInt16();
-  if (version < 0) throw new DecodeError(`read control record: invalid key version ${version}`);
+  if (version < 0) throw new DecodeError(`cannot read control record: invalid key version ${version}`);
   return { version, type: controlRecordTypes[reader.readInt16()] };
 }
 

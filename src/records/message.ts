@@ -58,7 +58,9 @@ export function keyAndValue(
  */
 export function wrappedMessages(wrapper: Uint8Array): Uint8Array {
   const { value } = keyAndValue(wrapper);
-  if (value === null) throw new DecodeError("read messages: the compressed wrapper message has a null value");
+  if (value === null) {
+    throw new DecodeError("cannot read messages: the compressed wrapper message has a null value");
+  }
   const isLz4 = (wrapper[ATTRIBUTES_AT]! & COMPRESSION_MASK) === LZ4;
   return isLz4 && wrapper[MAGIC_AT] === 0 ? withLz4Checksum(value) : value;
 }

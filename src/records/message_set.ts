@@ -45,5 +45,5 @@ export function batchOfMessage(message: BatchView, payload: Uint8Array): BatchVi
 }
 
 function malformed({ baseOffset }: BatchView, what: string): DecodeError {
-  return new DecodeError(`read messages up to offset ${baseOffset}: ${what}`);
+  return new DecodeError(`cannot read messages up to offset ${baseOffset}: ${what}`);
 }

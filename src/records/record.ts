@@ -38,7 +38,9 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 export function compressionOf({ compressionId, baseOffset }: BatchView): CompressionName {
   const name = compressionName(compressionId);
   if (name !== undefined) return name;
-  throw new DecodeError(`read records at offset ${baseOffset}: unknown compression type ${compressionId}`);
+  throw new DecodeError(
+    `cannot read records at offset ${baseOffset}: unknown compression type ${compressionId}`,
+  );
 }
 
 export interface RecordsOptions {
@@ -99,7 +101,7 @@ export class RecordCursor {
     }
     if (this.#left < 0 || this.#left * MIN_RECORD_BYTES > this.payload.length) {
       throw new DecodeError(
-        `read records at offset ${this.#baseOffset}: ${this.#left} records do not fit in ` +
+        `cannot read records at offset ${this.#baseOffset}: ${this.#left} records do not fit in ` +
           `${this.payload.length} bytes`,
       );
     }
@@ -248,7 +250,7 @@ export class RecordCursor {
   }
 
   #fail(what: string): never {
-    throw new DecodeError(`read records at offset ${this.#baseOffset}: ${what}`);
+    throw new DecodeError(`cannot read records at offset ${this.#baseOffset}: ${what}`);
   }
 }
 

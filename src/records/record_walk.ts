@@ -114,12 +114,14 @@ export function* eachRecord(payload: Uint8Array, count: number): Generator<Passe
   let at = 0;
   for (let index = 0; index < count; index++) {
     const passed = passRecord(payload, at, index);
-    if (passed === null) throw new DecodeError(`read records: record ${index} at ${at} is malformed`);
+    if (passed === null) throw new DecodeError(`cannot read records: record ${index} at ${at} is malformed`);
     yield passed;
     at = passed.endAt;
   }
   if (at !== payload.length) {
-    throw new DecodeError(`read records: ${payload.length - at} unexpected bytes after the last record`);
+    throw new DecodeError(
+      `cannot read records: ${payload.length - at} unexpected bytes after the last record`,
+    );
   }
 }
 

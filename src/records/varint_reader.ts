@@ -54,7 +54,7 @@ export class VarintReader {
   skip(length: number, end: number): number {
     const at = this.position;
     if (length < 0 || length > end - at) {
-      throw new DecodeError(`read ${length} bytes at ${at}: only ${end - at} remain`);
+      throw new DecodeError(`cannot read ${length} bytes at ${at}: only ${end - at} remain`);
     }
     this.position = at + length;
     return at;

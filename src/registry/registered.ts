@@ -112,7 +112,7 @@ async function versionFor(
   if (text === null ? !rights.maySee(topicOf(subject)) : !rights.mayChange(topicOf(subject))) {
     throw new RegistryError(
       40301,
-      `the subject "${subject}" needs ${text === null ? "DESCRIBE" : "WRITE"} on the topic "${
+      `access to the subject "${subject}" requires ${text === null ? "DESCRIBE" : "WRITE"} on the topic "${
         topicOf(subject)
       }"`,
     );

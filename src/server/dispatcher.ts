@@ -64,7 +64,7 @@ export function dispatch(
   const correlationId = reader.readInt32();
   reader.position = position;
   const handler = apis.get(apiKey);
-  if (handler === undefined) throw new DecodeError(`read request: unsupported API key ${apiKey}`);
+  if (handler === undefined) throw new DecodeError(`cannot read request: unsupported API key ${apiKey}`);
   if (!inRange(apiVersion, handler.versions)) return refuseVersion(handler, apiVersion, correlationId);
   const { request } = handler.api;
   reader.refusesLongStrings = true;
@@ -140,7 +140,7 @@ function answerFault(error: unknown, api: Api, body: unknown, { connection }: Re
 function refuseVersion(handler: Handler, apiVersion: number, correlationId: number): Dispatched {
   if (handler.api.key !== apiVersions.key) {
     throw new DecodeError(
-      `read request: unsupported ${handler.api.name} v${apiVersion}; expected ${handler.versions.min} to ` +
+      `cannot read request: unsupported ${handler.api.name} v${apiVersion}; expected ${handler.versions.min} to ` +
         `${handler.versions.max}`,
     );
   }

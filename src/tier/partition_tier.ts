@@ -396,7 +396,7 @@ export class PartitionTier {
 
   async #reconcile(): Promise<void> {
     if (this.#isClosed || !this.#owner.isLeader()) {
-      throw new StoreError(`${this.#name} may have another leader`);
+      throw new StoreError(`this broker may no longer be the leader of ${this.#name}`);
     }
     await discardDiverging(this.#parts);
     // Lowers the stored start offset if it is beyond the end of this leader's log. This can happen after an unclean
@@ -417,7 +417,9 @@ export class PartitionTier {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
     const to = Math.min(firstOffset, this.#owner.log.logStartOffset);
     if (to <= this.#start || isFirstOffsetCertain || this.#schedule.hasWaited) return;
-    throw new StoreError(`list ${this.#name}: no segment from offset ${this.#start} to ${to} is listed yet`);
+    throw new StoreError(
+      `cannot list ${this.#name}: no segment from offset ${this.#start} to ${to} is listed yet`,
+    );
   }
 
   async #repair(): Promise<void> {
@@ -506,7 +508,7 @@ export class PartitionTier {
       }
       await recordLoss(this.#parts, range, this.#inForce);
       this.#use();
-      this.#context.logger.warn("an operator has accepted a loss in remote storage", {
+      this.#context.logger.warn("an operator has accepted the loss of records in remote storage", {
         partition: this.#name,
         ...range,
       });

@@ -102,7 +102,7 @@ async function copyFiles(
     async read(target, position) {
       const got = await file.read(target, position);
       if (got < target.length) {
-        throw new StoreError(`upload ${key}: the segment was truncated during the upload`);
+        throw new StoreError(`cannot upload ${key}: the segment was truncated during the upload`);
       }
     },
   });

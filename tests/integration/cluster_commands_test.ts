@@ -149,7 +149,7 @@ cluster("a cluster that is not there ends all of them with 3", async () => {
 
 cluster("wrong words end with 2 and say what was wanted", async () => {
   const cases = [
-    ["reassign", /nothing to move; expected --partition/],
+    ["reassign", /missing option; expected --partition/],
     ["reassign -p orders", /invalid partition "orders"; expected TOPIC:PARTITION=ID/],
     ["reassign -p orders:0=1,1", /duplicate broker in/],
     ["reassign -p orders:0", /missing brokers for orders:0; expected/],

@@ -72,7 +72,7 @@ Deno.test("context: a user is kept, with the password if somebody gave it", asyn
       ["cat absent", /sasl.password.command: the command failed with 1: .*absent/],
       ["no-such-program", /the command was not found/],
       ["true", /printed no password/],
-      ["cat 'a", /quotes in pairs/],
+      ["cat 'a", /balanced quotes/],
     ] as const
   ) assert.match((await runCommand(["topic", "list", ...fromKeyring(command)], { env })).stderr, reason);
 });

@@ -132,7 +132,7 @@ Deno.test("log directories: whose they are stays known when somebody removes met
   Deno.removeSync(files[0]!);
   const { code, stderr } = await runCommand(["broker", "--data-dir", directories[0]!, "--http", "off"]);
   assert.equal(code, 2);
-  assert.match(stderr, /meta\.properties is missing, so the owner of the data is unknown: restore it/);
+  assert.match(stderr, /meta\.properties is missing, so the node id and cluster id .* recreate the file/);
 });
 
 Deno.test("log directories: a replica moves to another disk while it is written, also when the broker is killed", async () => {

@@ -119,7 +119,7 @@ Deno.test("a trimmed changelog is refused until its loss is accepted", async () 
   await trimPartitions(cluster, [{ topic, partition: 0, offset: -1 }]);
   await app.refuses(/records were deleted from changelog .*-n-changelog-0 before offset/);
   await app.counts([1, 1], { isAccepted: true });
-  assert.match(app.warnings.join(), /store "n" may lack rows/);
+  assert.match(app.warnings.join(), /store "n" may be missing rows/);
   await app.counts([1, 1, 2]);
 });
 

@@ -153,7 +153,7 @@ Deno.test("remote.storage.*: the store is told who gives it credentials, unless 
   assert.deepEqual([withKeys.webIdentity, withKeys.container, withKeys.instanceEndpoint], [null, null, null]);
   assert.throws(
     () => sourcesOf({ "remote.storage.web.identity.token.file": "/token" }),
-    /remote\.storage\.role\.arn: is not set; expected the role for the token in \/token/,
+    /remote\.storage\.role\.arn is not set; expected the role to assume with the token in \/token/,
   );
 });
 

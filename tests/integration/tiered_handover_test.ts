@@ -51,7 +51,7 @@ Deno.test("handover: refuses a segment that cannot be read, and a gap, and lists
   await node[Symbol.asyncDispose]();
   const second = storedFiles(folder, ".rsm-manifest")[1]!;
   Deno.writeTextFileSync(second, "{}");
-  await assertRefused(/0010-.*rsm-manifest: read manifest/);
+  await assertRefused(/0010-.*rsm-manifest: cannot read manifest/);
   Deno.removeSync(second);
   await assertRefused(/offsets 10 to 19 of orders-0 are missing from both remote storage and the disk/);
   const catalogue = storedFiles(directory, ".log").filter((path) => path.includes("__remote_log_metadata"));

@@ -184,7 +184,7 @@ Deno.test("recover: refuses to write over records whose manifest cannot be read"
   assert.notEqual(code, 0);
   assert.match(
     stderr,
-    /orders-.*\/0{18}30-.*rsm-manifest: read manifest: .*or delete the object first if you accept losing them/,
+    /orders-.*\/0{18}30-.*rsm-manifest: cannot read manifest: .*or delete the object first if you accept losing them/,
   );
 });
 
@@ -294,7 +294,7 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
   await refused(recover(free, "--cluster", "three"), /no cluster three, only one, two/);
   await refused(
     recover(free, "--cluster", "one"),
-    /2\.checkpoint is damaged: read record batch at 0: truncated/,
+    /2\.checkpoint is damaged: cannot read record batch at 0: truncated/,
   );
   await refused(runCommand(["cluster", "recover", free, "--node-id", "3"]), /require --from URL/);
   assert.deepEqual([...Deno.readDirSync(full)].map(({ name }) => name), ["meta.properties"]);

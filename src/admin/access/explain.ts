@@ -43,7 +43,9 @@ export const explainAccess = operation({
   output: struct({ decisions: list(decision) }),
   async run(cluster, { user, resource }) {
     const { resourceName = null } = resource ?? {};
-    if (user === undefined && resourceName === null) throw new UsageError("expected a user or a resource");
+    if (user === undefined && resourceName === null) {
+      throw new UsageError("missing user or resource; expected one of them");
+    }
     const everything = {
       principal: null,
       host: null,

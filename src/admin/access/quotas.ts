@@ -25,7 +25,9 @@ function partsOf({ user, clientId, ip }: ShapeOf<typeof entity>): client.QuotaPa
  */
 export function requiredParts(input: ShapeOf<typeof entity>): client.QuotaPart[] {
   const parts = partsOf(input);
-  if (parts.length === 0) throw new UsageError("expected a user, a client id or an address");
+  if (parts.length === 0) {
+    throw new UsageError("missing quota target; expected a user, a client id or an address");
+  }
   return parts;
 }
 

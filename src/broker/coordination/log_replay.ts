@@ -28,7 +28,7 @@ export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => voi
       yield;
     }
     if (offset === from) {
-      throw new Error(`read ${log.name} at ${offset}: ${batch.fault ?? "incomplete batch"}`);
+      throw new Error(`cannot read ${log.name} at ${offset}: ${batch.fault ?? "incomplete batch"}`);
     }
   }
 }

@@ -128,7 +128,7 @@ export function decodeValue<M extends Message>(
   const reader = new ByteReader(value);
   const version = reader.readInt16();
   if (!inRange(version, message.versions)) {
-    throw new DecodeError(`read ${message.name}: unknown version ${version}`);
+    throw new DecodeError(`cannot read ${message.name}: unknown version ${version}`);
   }
   return { value: codecOf(message, version).decode(reader), version };
 }

@@ -203,7 +203,10 @@ export class IsrManager {
       case ErrorCode.NEW_LEADER_ELECTED:
         // The controller has a newer partition state. The proposal stays pending until that state arrives in the
         // metadata, so members of both the old and the proposed ISR count as in sync.
-        this.#parts.logger.info("the partition changed during the request", fields);
+        this.#parts.logger.info(
+          "the state of the partition changed while its ISR change was in progress",
+          fields,
+        );
         return true;
       default:
         this.#parts.logger.warn("could not alter in-sync replicas", fields);

@@ -148,7 +148,7 @@ export class LogRepairs {
     const { highWatermark, logEndOffset: from } = log;
     const to = new BatchView(records!).baseOffset;
     if (to >= from) return resume(followed, backoffMs);
-    logger.warn("truncating a log to the start of the leader's batch", {
+    logger.warn("truncating a log, because it ends in the middle of a batch of the leader", {
       partition: followed.name,
       from,
       to,
@@ -187,7 +187,10 @@ export class LogRepairs {
     if (log.logEndOffset > logEndOffset) {
       logger.warn("truncating a log to the leader's log end offset", { ...fields, to: logEndOffset });
     } else if (log.logEndOffset < logStartOffset) {
-      logger.info("restarting a log at the leader's log start offset", { ...fields, to: logStartOffset });
+      logger.info("clearing a log, which continues at the leader's log start offset", {
+        ...fields,
+        to: logStartOffset,
+      });
     } else return resume(followed, FIRST_BACKOFF_MS);
     const isCut = await this.#cutAt(followed, Math.min(log.logEndOffset, logEndOffset), logStartOffset);
     resume(followed, isCut ? FIRST_BACKOFF_MS : backoffMs);

@@ -111,7 +111,7 @@ export class DeadLetterWriter {
         continue;
       }
       const { name, retriable } = errorInfo(errorCode);
-      failure = new LetterError(`produce to "${topic.name}": ${errorMessage ?? name}`, retriable);
+      failure = new LetterError(`cannot produce to "${topic.name}": ${errorMessage ?? name}`, retriable);
       if (retriable) break;
     }
     if (failure !== null) throw failure;
@@ -180,7 +180,7 @@ export class DeadLetterWriter {
       }
       if (errorCode !== ErrorCode.NONE || attempt === REMOTE.attempts) {
         const { name } = errorInfo(errorCode || ErrorCode.REQUEST_TIMED_OUT);
-        throw new LetterError(`read offset ${offset}: ${name}`, true);
+        throw new LetterError(`cannot read offset ${offset}: ${name}`, true);
       }
       yield this.#broker.platform.timers.sleep(REMOTE.waitMs);
     }

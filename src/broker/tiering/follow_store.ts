@@ -113,9 +113,12 @@ export class StoreFollower implements StoreRights {
     const offset = tier.inForce.at(-1)?.to ?? 0;
     await log.truncateFullyAndStartAt(offset);
     partition.fetches.finish();
-    this.#parts.logger.info("restarting a log at the end of remote storage, because the two do not match", {
-      ...{ partition: log.name, logEndOffset, offset },
-    });
+    this.#parts.logger.info(
+      "clearing a local log that does not match remote storage; it continues after the last stored record",
+      {
+        ...{ partition: log.name, logEndOffset, offset },
+      },
+    );
   }
 }
 
@@ -154,7 +157,7 @@ async function append(partition: Partition, tier: PartitionTier, store: ObjectSt
     const records = before.batchesFrom(offset, { maxBytes: Infinity, minOneBatch: true });
     if (records.length === 0) continue;
     const { error } = log.appendAsFollower(records);
-    if (error !== null) throw new StoreError(`follow ${partition.topic}-${partition.index}: ${error}`);
+    if (error !== null) throw new StoreError(`cannot follow ${partition.topic}-${partition.index}: ${error}`);
     partition.onLeaderHighWatermark(log.logEndOffset);
   }
 }

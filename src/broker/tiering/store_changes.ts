@@ -92,7 +92,7 @@ export async function readChanges(store: ObjectStore, clusterId: string): Promis
       for (const [topicId, index, version] of entries) addTo(versions, `${topicId} ${index}`, version!);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      throw new StoreError(`read ${key}: ${error.message}; delete the object if the error persists`);
+      throw new StoreError(`cannot read ${key}: ${error.message}; delete the object if the error persists`);
     }
   }
   return (topicId, index) => versions.get(`${topicId} ${index}`)?.join() ?? "";

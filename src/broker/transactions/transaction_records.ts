@@ -76,12 +76,12 @@ export function decodeTransactionRecord(key: Uint8Array, value: Uint8Array | nul
   const reader = new ByteReader(value);
   const version = reader.readInt16();
   if (!inRange(version, transactionLogValue.versions)) {
-    throw new DecodeError(`read TransactionLogValue: unknown version ${version}`);
+    throw new DecodeError(`cannot read TransactionLogValue: unknown version ${version}`);
   }
   const decoded = codecOf(transactionLogValue, version).decode(reader);
   const status = statuses[decoded.transactionStatus];
   if (status === undefined) {
-    throw new DecodeError(`read TransactionLogValue: unknown status ${decoded.transactionStatus}`);
+    throw new DecodeError(`cannot read TransactionLogValue: unknown status ${decoded.transactionStatus}`);
   }
   const partitions = (decoded.transactionPartitions ?? [])
     .map(({ topic, partitionIds }) => ({ topic, partitions: partitionIds }));

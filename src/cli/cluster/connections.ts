@@ -52,6 +52,6 @@ export const connectionsCommand = defineCommand({
     const [first] = unlisted;
     if (first === undefined) return;
     const brokers = unlisted.map((one) => one.broker).join(", ");
-    throw new CommandError(`missing the connections of broker ${brokers}: ${first.reason}`);
+    throw new CommandError(`cannot list the connections of broker ${brokers}: ${first.reason}`);
   },
 });

@@ -70,7 +70,7 @@ export const reassignCommand = defineCommand({
     }
     if (wanted.length === 0) {
       if (!options.wait) {
-        throw new UsageError("nothing to move; expected --partition, --file, --cancel or --wait");
+        throw new UsageError("missing option; expected --partition, --file, --cancel or --wait");
       }
       return await withCluster(options, context, (cluster) => waitForMoves(cluster, null, context));
     }

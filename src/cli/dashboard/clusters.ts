@@ -104,7 +104,7 @@ function asProblem(error: unknown): never {
       'this user may not look up the schema registry; "sluice dashboard --registry URL" names it',
     );
   }
-  throw new Problem(404, `no schema registry is known; "sluice dashboard --registry URL" names one`);
+  throw new Problem(404, `no schema registry is configured; use "sluice dashboard --registry URL"`);
 }
 
 /**

@@ -25,7 +25,7 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
   const isOpen = !isLoopback(address.host);
   const hasLogin = options.login || (isOpen && !options.noLogin);
   if (hasLogin && options.user !== undefined) {
-    throw new UsageError("--user has no effect when people log in as themselves");
+    throw new UsageError("--user has no effect, because visitors log in with their own credentials");
   }
   const tls = options.httpTls === undefined ? undefined : await tlsOf(options.httpTls, context);
   const logger = personLogger(context);

@@ -130,7 +130,7 @@ function delimiterOf(text: string): string {
   const found = DELIMITERS.filter((one) => header.includes(one));
   if (found.length <= 1) return found[0] ?? ",";
   throw new UsageError(
-    `the header line has ${
+    `the delimiter is ambiguous: the header line has ${
       found.map((one) => JSON.stringify(one)).join(" and ")
     }; choose one with --delimiter`,
   );

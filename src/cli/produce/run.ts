@@ -202,7 +202,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
     onRetry: (reason, attempts) => {
       if (attempts < TOLD_AFTER_ATTEMPTS || tally.isRetryTold) return;
       tally.isRetryTold = true;
-      cluster.options.logger.warn("not stored yet, retrying", { reason: reason.message });
+      cluster.options.logger.warn("the records are not stored yet; retrying", { reason: reason.message });
     },
   });
   if (isTyped(options, context)) {

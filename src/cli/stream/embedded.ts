@@ -144,7 +144,7 @@ class EmbeddedStream implements RunningStream {
         const { asOfMs } = checked("get", options, ["asOfMs"]);
         const [row] = await ask({ key: storedText(key), untilMs: asOfMs, limit: 1 });
         if (row?.start !== undefined) {
-          throw new UsageError(`get: store "${store}" has windows; expected windows()`);
+          throw new UsageError(`get: store "${store}" is a window store; use windows() instead of get()`);
         }
         return row?.value ?? null;
       },

@@ -292,8 +292,8 @@ export class ClientConnection {
     const correlationId = reader.readInt32();
     const pending = this.#pending.shift();
     if (pending?.correlationId !== correlationId) {
-      pending?.reject(new DecodeError("read response: unexpected response"));
-      throw new DecodeError(`read response: unexpected correlation id ${correlationId}`);
+      pending?.reject(new DecodeError("cannot read response: unexpected response"));
+      throw new DecodeError(`cannot read response: unexpected correlation id ${correlationId}`);
     }
     pending.resolve(reader);
   }

@@ -114,9 +114,9 @@ class FrameAssembler {
     const length = this.#length;
     const { maxFrameBytes } = this.#receiver;
     // A TLS listener responds to plain text with a TLS alert of version 3.x, which begins with these bytes.
-    if (length >>> 16 === 0x1503) throw new NetworkError("tls", "read response: the server expects TLS");
+    if (length >>> 16 === 0x1503) throw new NetworkError("tls", "cannot read response: the server expects TLS");
     if (length < 4 || length > maxFrameBytes) {
-      throw new DecodeError(`read response: invalid length ${length}; expected 4 to ${maxFrameBytes}`);
+      throw new DecodeError(`cannot read response: invalid length ${length}; expected 4 to ${maxFrameBytes}`);
     }
     this.#frame = this.#receiver.allocate(Math.min(length, TRUSTED_BYTES));
   }

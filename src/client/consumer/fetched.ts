@@ -179,12 +179,12 @@ function wholeBatches({ topic, partition }: TopicPartition, bytes: Uint8Array): 
   while (cursor.next()) {
     const fault = verifyBatch(bytes, cursor.at, { end: cursor.nextAt });
     if (fault !== null) {
-      throw new DecodeError(`read ${topic}-${partition} at offset ${cursor.baseOffset}: ${fault}`);
+      throw new DecodeError(`cannot read ${topic}-${partition} at offset ${cursor.baseOffset}: ${fault}`);
     }
     batches.push(new BatchView(bytes, cursor.at));
   }
   if (cursor.fault !== null && cursor.fault !== "truncated") {
-    throw new DecodeError(`read ${topic}-${partition}: ${cursor.fault}`);
+    throw new DecodeError(`cannot read ${topic}-${partition}: ${cursor.fault}`);
   }
   return batches;
 }

@@ -227,7 +227,9 @@ export class Fetcher {
       endOffset: isCommitted ? answer.lastStableOffset : answer.highWatermark,
       abortedTransactions: isCommitted ? answer.abortedTransactions ?? [] : null,
     });
-    if (records.isEmpty) throw new DecodeError(`read ${keyOf(reading)}: the response has no complete batch`);
+    if (records.isEmpty) {
+      throw new DecodeError(`cannot read ${keyOf(reading)}: the response has no complete batch`);
+    }
     reading.offset = records.nextOffset;
     reading.fetchedEpoch = records.leaderEpoch;
     // Moves this partition to the end of the fetch order, so that others do not starve: a full response omits the

@@ -53,7 +53,7 @@ export class TopicsReader {
       await this.#addPartitions({ at: "start" });
     } catch (error) {
       const { logger } = this.#cluster.options;
-      if (!this.#isClosed) logger.warn("cannot look for new partitions", { reason: messageOf(error) });
+      if (!this.#isClosed) logger.warn("failed to check for new partitions", { reason: messageOf(error) });
     }
     return LOOKUP_INTERVAL_MS;
   }

@@ -123,7 +123,7 @@ function readAssignment(bytes: Uint8Array) {
 
 function readVersion(bytes: Uint8Array): number {
   const version = new ByteReader(bytes).readInt16();
-  if (version < 0) throw new DecodeError(`read consumer protocol: invalid version ${version}`);
+  if (version < 0) throw new DecodeError(`cannot read consumer protocol: invalid version ${version}`);
   return Math.min(version, MAX_VERSION);
 }
 

@@ -254,7 +254,9 @@ export class Sender {
       batches.forEach((batch, index) => {
         const answer = answers === null ? unanswered : answers[index];
         if (answer) this.#onAnswer(batch, answer);
-        else this.#onRefusal(batch, new Error("missing from the broker's response"), { retriable: true });
+        else {this.#onRefusal(batch, new Error("the partition is missing from the broker's response"), {
+            retriable: true,
+          });}
       });
     } catch (error) {
       this.#onLostConnection(leader, batches, error);

@@ -228,7 +228,7 @@ export class ShareWorker {
     const { clock, logger } = this.#cluster.options;
     if (!due || !(Number(textOf(due)) > clock.wallMs() + CLOCK_SKEW_MS)) return;
     this.#isEarlyTold = true;
-    logger.warn("records are delivered before they are due", {
+    logger.warn("delayed records were delivered before their due time", {
       reason: `group "${this.#groupId}" needs ${DELAYED_DELIVERY}=true, which Apache Kafka does not have`,
     });
   }

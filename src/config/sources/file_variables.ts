@@ -66,7 +66,7 @@ export function withVariables(
               [...classes.keys()].join(", "),
           );
         }
-        throw new UsageError(`${name}: no value found for ${whole}`);
+        throw new UsageError(`${name}: the config provider has no value for ${whole}`);
       },
     );
     settings.set(name, resolved);

@@ -76,7 +76,7 @@ export class ByteReader {
   take(length: number): number {
     const at = this.position;
     if (length < 0 || length > this.#end - at) {
-      throw new DecodeError(`read ${length} bytes at ${at}: only ${this.#end - at} remain`);
+      throw new DecodeError(`cannot read ${length} bytes at ${at}: only ${this.#end - at} remain`);
     }
     this.position = at + length;
     return at;
@@ -144,7 +144,7 @@ export class ByteReader {
     }
     const last = this.readUint8();
     if (last < 16) return value + last * 2 ** 28;
-    throw new DecodeError(`read unsigned varint ending at ${this.position}: more than 32 bits`);
+    throw new DecodeError(`cannot read unsigned varint ending at ${this.position}: more than 32 bits`);
   }
 
   /** A zigzag varint of at most 32 bits. */
@@ -178,7 +178,7 @@ export class ByteReader {
       if (value >= 2n ** 64n) break;
       return toLong((value >> 1n) ^ -(value & 1n));
     }
-    throw new DecodeError(`read varlong ending at ${this.position}: more than 64 bits`);
+    throw new DecodeError(`cannot read varlong ending at ${this.position}: more than 64 bits`);
   }
 
   /** A view (no copy) of the next `length` bytes. */
@@ -202,7 +202,7 @@ export class ByteReader {
       const text = decodeUtf8(this.#bytes, at, at + length);
       if (encodeUtf8(text).length <= MAX_STRING_BYTES) return text;
     }
-    throw new DecodeError(`read string at ${at}: it exceeds ${MAX_STRING_BYTES} bytes`);
+    throw new DecodeError(`cannot read string at ${at}: it exceeds ${MAX_STRING_BYTES} bytes`);
   }
 
   /** A string with an int16 length; null for -1. */
@@ -258,12 +258,12 @@ export class ByteReader {
   #checkedArrayLength(length: number, minElementBytes: number): number {
     if (length < -1 || length * minElementBytes > this.remaining) {
       throw new DecodeError(
-        `read array at ${this.position}: ${length} elements do not fit in ${this.remaining} bytes`,
+        `cannot read array at ${this.position}: ${length} elements do not fit in ${this.remaining} bytes`,
       );
     }
     if (length > this.#elementsLeft) {
       throw new DecodeError(
-        `read array at ${this.position}: a message holds at most ${MAX_ARRAY_ELEMENTS} elements`,
+        `cannot read array at ${this.position}: a message holds at most ${MAX_ARRAY_ELEMENTS} elements`,
       );
     }
     if (length > 0) this.#elementsLeft -= length;
@@ -276,7 +276,9 @@ export class ByteReader {
    */
   endTagged(tag: number, after: number): void {
     if (this.position > after) {
-      throw new DecodeError(`read tag ${tag} ending at ${after}: its content exceeds its declared size`);
+      throw new DecodeError(
+        `cannot read tag ${tag} ending at ${after}: its content exceeds its declared size`,
+      );
     }
     this.position = after;
   }

@@ -23,7 +23,7 @@ export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): str
   const lines = new TextDecoder().decode(bytes).split("\n");
   if (lines[0]?.trim() !== VERSION) {
     throw new DecodeError(
-      `read checkpoint: unsupported version "${lines[0]?.slice(0, 40)}", expected ${VERSION}`,
+      `cannot read checkpoint: unsupported version "${lines[0]?.slice(0, 40)}", expected ${VERSION}`,
     );
   }
   const count = checkpointNumber(lines[1]?.trim());
@@ -33,13 +33,13 @@ export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): str
     const fields = line.trim().split(/\s+/);
     if (fields.length !== fieldsPerEntry) {
       throw new DecodeError(
-        `read checkpoint: invalid line "${line.slice(0, 80)}", expected ${fieldsPerEntry} fields`,
+        `cannot read checkpoint: invalid line "${line.slice(0, 80)}", expected ${fieldsPerEntry} fields`,
       );
     }
     entries.push(fields);
   }
   if (entries.length !== count) {
-    throw new DecodeError(`read checkpoint: ${entries.length} entries, expected ${count}`);
+    throw new DecodeError(`cannot read checkpoint: ${entries.length} entries, expected ${count}`);
   }
   return entries;
 }
@@ -48,7 +48,7 @@ export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): str
 export function checkpointNumber(text: string | undefined): number {
   const value = Number(text);
   if (text === undefined || !/^[0-9]{1,16}$/.test(text) || !Number.isSafeInteger(value)) {
-    throw new DecodeError(`read checkpoint: "${text}" is not a number in range`);
+    throw new DecodeError(`cannot read checkpoint: "${text}" is not a number in range`);
   }
   return value;
 }

@@ -18,7 +18,7 @@ export function decodePartitionMetadata(bytes: Uint8Array): Uuid {
   const match = /^version: 0\s*\ntopic_id: (\S+)\s*$/.exec(text);
   if (match === null) {
     throw new DecodeError(
-      `read partition.metadata "${text.slice(0, 80)}": expected version 0 and a topic id`,
+      `cannot read partition.metadata "${text.slice(0, 80)}": expected version 0 and a topic id`,
     );
   }
   return parseUuid(match[1]!);

@@ -35,7 +35,7 @@ function epochEntries(bytes: Uint8Array): TextEntry[] {
     const [epoch, startOffset] = [checkpointNumber(epochText), checkpointNumber(offsetText)];
     if (before !== null && (epoch <= before.epoch || startOffset <= before.startOffset)) {
       throw new DecodeError(
-        `read checkpoint: out of order: epoch ${epoch} at offset ${startOffset} follows epoch ` +
+        `cannot read checkpoint: out of order: epoch ${epoch} at offset ${startOffset} follows epoch ` +
           `${before.epoch} at ${before.startOffset}`,
       );
     }
@@ -51,7 +51,9 @@ function properties(bytes: Uint8Array): TextEntry {
     if (text === "" || text.startsWith("#")) continue;
     const match = /^([^=:\s]+)\s*[=:]\s*(.*)$/.exec(text);
     if (match === null) {
-      throw new DecodeError(`read properties: invalid line "${text.slice(0, 80)}", expected NAME=VALUE`);
+      throw new DecodeError(
+        `cannot read properties: invalid line "${text.slice(0, 80)}", expected NAME=VALUE`,
+      );
     }
     entries[match[1]!] = match[2]!;
   }
@@ -64,10 +66,10 @@ function json(bytes: Uint8Array): TextEntry {
   try {
     value = JSON.parse(text);
   } catch {
-    throw new DecodeError(`read JSON: invalid syntax in "${text.slice(0, 80)}"`);
+    throw new DecodeError(`cannot read JSON: invalid syntax in "${text.slice(0, 80)}"`);
   }
   if (value === null || typeof value !== "object" || Array.isArray(value)) {
-    throw new DecodeError(`read JSON: invalid content "${text.slice(0, 80)}", expected an object`);
+    throw new DecodeError(`cannot read JSON: invalid content "${text.slice(0, 80)}", expected an object`);
   }
   return value as TextEntry;
 }

@@ -71,10 +71,12 @@ export function decodeProducerSnapshot(bytes: Uint8Array): ProducerSnapshotEntry
   const reader = new ByteReader(bytes);
   const version = reader.readInt16();
   if (version !== VERSION) {
-    throw new DecodeError(`read producer snapshot: unsupported version ${version}, expected ${VERSION}`);
+    throw new DecodeError(
+      `cannot read producer snapshot: unsupported version ${version}, expected ${VERSION}`,
+    );
   }
   const crc = reader.readUint32();
-  if (crc !== crc32c(bytes, ENTRIES_AT)) throw new DecodeError("read producer snapshot: crc mismatch");
+  if (crc !== crc32c(bytes, ENTRIES_AT)) throw new DecodeError("cannot read producer snapshot: crc mismatch");
   const count = reader.readArrayLength(ENTRY_BYTES);
   const entries: ProducerSnapshotEntry[] = [];
   for (let left = count; left > 0; left--) {
@@ -90,7 +92,7 @@ export function decodeProducerSnapshot(bytes: Uint8Array): ProducerSnapshotEntry
     });
   }
   if (reader.remaining > 0) {
-    throw new DecodeError(`read producer snapshot: ${reader.remaining} unexpected trailing bytes`);
+    throw new DecodeError(`cannot read producer snapshot: ${reader.remaining} unexpected trailing bytes`);
   }
   return entries;
 }

@@ -22,7 +22,7 @@ export function readSliceNow(log: PartitionLog, offset: number, upTo: number): U
 }
 
 function bytesOf(log: PartitionLog, offset: number, read: ReadRecords | ReadRefused): Uint8Array {
-  if (read.kind !== "records") throw new Error(`read ${log.name} at ${offset}: ${read.kind}`);
+  if (read.kind !== "records") throw new Error(`cannot read ${log.name} at ${offset}: ${read.kind}`);
   const bytes = new Uint8Array(read.records.byteLength);
   read.records.writeTo(bytes);
   return bytes;

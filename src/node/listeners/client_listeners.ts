@@ -59,7 +59,9 @@ export class ClientListeners {
     this.#among = interBrokerListener(config);
     const listeners = isBroker ? configuredListeners(config, "broker") : [];
     if (isBroker && listeners.length === 0) {
-      throw new UsageError("listeners: a broker needs at least one listener of its own");
+      throw new UsageError(
+        "listeners: a broker needs at least one listener that is not a controller listener",
+      );
     }
     // Validates the login configs now, so that errors are reported before the node joins its cluster.
     for (const { name } of listeners) context.loginOf(config, name);

@@ -28,7 +28,7 @@ export async function recallCluster(options: ClusterRecallOptions): Promise<void
     if (met.length === 0) return;
     const { clusterId, controllers, leader } = await findCluster(met, 0, search);
     if (clusterId !== image.clusterId || leader === null || quorum.leadership.leaderId >= 0) return;
-    search.logger.info("learned the controllers from another node", {
+    search.logger.info("received the addresses of the controllers from another node", {
       controllers: controllers.map(formatAddress).join(),
     });
     quorum.lookAt(controllers);

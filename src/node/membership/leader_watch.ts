@@ -55,7 +55,7 @@ export class LeaderWatch {
     this.#timer = this.#timers.after(delayMs, () => {
       const voters = this.#member.quorum.voters.map(({ id }) => id).join();
       const reasons = this.#transport.troubles.join("; ");
-      this.#logger.warn("this node knows no active controller", { voters, reasons });
+      this.#logger.warn("this node cannot find an active controller", { voters, reasons });
       void this.#recall();
       this.#arm(Math.min(delayMs * 2, LAST_WARNING_MS));
     });

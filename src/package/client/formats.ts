@@ -87,7 +87,7 @@ export class ClientFormats {
       !("serialize" in Object(format) || "deserialize" in Object(format));
     const serde = isChoice ? schema(format as object) : serdeOf(format as AnySerde);
     if (typeof serde[use] !== "function") {
-      throw new UsageError(`the format of the ${part} has no function ${use}`);
+      throw new UsageError(`the format of the ${part} is missing the function ${use}()`);
     }
     // Returns the serde unchanged unless it is the built-in schema serde. Checking `schema` is not enough, because a
     // user's serde may have that field too.

@@ -137,7 +137,9 @@ function parseMetaProperties(
     );
   }
   if (version !== "1" || clusterId === undefined || nodeId === undefined || !/^\d+$/.test(nodeId)) {
-    throw new UsageError(`read ${path}: expected version=1, cluster.id and node.id, got "${text.trim()}"`);
+    throw new UsageError(
+      `cannot read ${path}: expected version=1, cluster.id and node.id, got "${text.trim()}"`,
+    );
   }
   const directoryId = entries.get("directory.id");
   return {

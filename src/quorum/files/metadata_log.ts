@@ -191,7 +191,7 @@ export class MetadataLog {
     if (found.kind === "cold") found = await found.load();
     if (this.offline !== null) throw this.offline;
     if (found.kind === "offset-out-of-range" && from < this.startOffset) return new Uint8Array(0);
-    if (found.kind !== "records") throw new DecodeError(`read metadata log at ${from}: ${found.kind}`);
+    if (found.kind !== "records") throw new DecodeError(`cannot read metadata log at ${from}: ${found.kind}`);
     const bytes = new Uint8Array(found.records.byteLength);
     found.records.writeTo(bytes);
     return bytes;

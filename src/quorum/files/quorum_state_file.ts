@@ -49,7 +49,7 @@ function decodeQuorumState(path: string, text: string): QuorumState {
   try {
     data = JSON.parse(text);
   } catch {
-    throw new DecodeError(`read ${path}: it is not JSON`);
+    throw new DecodeError(`cannot read ${path}: it is not JSON`);
   }
   const version = data["data_version"];
   const leaderId = data["leaderId"] ?? -1;
@@ -57,7 +57,9 @@ function decodeQuorumState(path: string, text: string): QuorumState {
   const votedId = data["votedId"] ?? -1;
   const isValid = (version === 0 || version === 1) && isId(leaderId) && isId(votedId) &&
     Number.isSafeInteger(leaderEpoch) && leaderEpoch as number >= 0;
-  if (!isValid) throw new DecodeError(`read ${path}: expected version 0 or 1 of a quorum state, got ${text}`);
+  if (!isValid) {
+    throw new DecodeError(`cannot read ${path}: expected version 0 or 1 of a quorum state, got ${text}`);
+  }
   const directoryId = parseUuid(String(data["votedDirectoryId"] ?? ZERO_UUID));
   return {
     leaderId: leaderId as NodeId,

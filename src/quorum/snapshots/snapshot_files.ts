@@ -53,12 +53,14 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
       continue;
     }
     for (const record of recordsOf(batch)) {
-      if (record.value === null) throw new DecodeError(`read snapshot record ${record.offset}: it is null`);
+      if (record.value === null) {
+        throw new DecodeError(`cannot read snapshot record ${record.offset}: it is null`);
+      }
       values.push(record.value);
     }
   }
   if (!control.hasHeader || !control.hasFooter) {
-    throw new DecodeError("read snapshot: header or footer is missing");
+    throw new DecodeError("cannot read snapshot: header or footer is missing");
   }
   const newest = <T extends object>(all: readonly T[]) =>
     all.slice(-1).map((one) => ({ ...one, offset: -1 as Offset }));
@@ -72,8 +74,8 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
 
 function checkBatch(batch: BatchView, control: ControlSummary): void {
   const fault = verifyBatch(batch.bytes, batch.at);
-  if (fault !== null) throw new DecodeError(`read snapshot batch at ${batch.at}: ${fault}`);
+  if (fault !== null) throw new DecodeError(`cannot read snapshot batch at ${batch.at}: ${fault}`);
   if (control.hasFooter) {
-    throw new DecodeError(`read snapshot batch at ${batch.at}: it comes after the footer`);
+    throw new DecodeError(`cannot read snapshot batch at ${batch.at}: it comes after the footer`);
   }
 }

@@ -44,7 +44,7 @@ export async function incompatibilities(
     const reason = await old.whyUnusable();
     if (reason !== null) {
       // Skips an unparsable version, which came from another registry. Otherwise it would block its subject forever.
-      basis.logger.warn("the compatibility check skips a version that cannot be parsed", {
+      basis.logger.warn("skipped a schema version in a compatibility check, because it cannot be parsed", {
         subject: version.subject,
         version: version.version,
         reason,

@@ -43,7 +43,7 @@ function derValue(bytes: Uint8Array): DerValue {
   const start = 2 + lengthBytes;
   // In a certificate, a length field is never indefinite and never longer than four bytes.
   if (lengthBytes > 4 || first === 0x80 || start + length > bytes.length) {
-    throw new DecodeError("read certificate: it is truncated");
+    throw new DecodeError("cannot read certificate: it is truncated");
   }
   return { tag, content: bytes.subarray(start, start + length), whole: bytes.subarray(0, start + length) };
 }

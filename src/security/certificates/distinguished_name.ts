@@ -39,7 +39,7 @@ export function subjectOf(certificate: Uint8Array): string {
   const parts = derValues(body?.content ?? certificate);
   // The subject follows the optional version, the serial number, the algorithm, the issuer and the validity.
   const subject = parts[parts[0]?.tag === DerTag.version ? 5 : 4];
-  if (subject?.tag !== DerTag.sequence) throw new DecodeError("read certificate: it has no subject");
+  if (subject?.tag !== DerTag.sequence) throw new DecodeError("cannot read certificate: it has no subject");
   return derValues(subject.content).reverse().map(relativeName).join(",");
 }
 
@@ -47,7 +47,7 @@ function relativeName({ content }: DerValue): string {
   return derValues(content).map((attribute) => {
     const [type, value] = derValues(attribute.content);
     if (type === undefined || value === undefined) {
-      throw new DecodeError("read certificate: a name has no value");
+      throw new DecodeError("cannot read certificate: a name has no value");
     }
     const identifier = objectIdentifier(type.content);
     const keyword = keywords[identifier];

@@ -50,7 +50,7 @@ export class ForwardedConnection implements ConnectionInfo {
     this.principal = readPrincipal(requestPrincipal);
     const { length } = clientHostAddress;
     if (length !== 4 && length !== 16) {
-      throw new DecodeError(`read envelope: invalid address of ${length} bytes; expected 4 or 16`);
+      throw new DecodeError(`cannot read envelope: invalid address of ${length} bytes; expected 4 or 16`);
     }
     this.remote = { host: formatIp(clientHostAddress), port: 0 };
   }
@@ -88,7 +88,7 @@ function readPrincipal(bytes: Uint8Array | null): Principal {
   const version = reader.readInt16();
   if (version !== PRINCIPAL_VERSION) {
     throw new DecodeError(
-      `read envelope: unsupported principal version ${version}; expected ${PRINCIPAL_VERSION}`,
+      `cannot read envelope: unsupported principal version ${version}; expected ${PRINCIPAL_VERSION}`,
     );
   }
   const { type, name, tokenAuthenticated } = codecOf(defaultPrincipalData, version).decode(reader);

@@ -178,7 +178,7 @@ export class LoginGate {
     this.#state = state;
     if (effect.type === "close") {
       this.#tools.stats.loginsRefused++;
-      throw new DecodeError(`log in: ${effect.reason}`);
+      throw new DecodeError(`cannot log in: ${effect.reason}`);
     }
     return effect;
   }

@@ -141,7 +141,7 @@ export class ReceiveBuffer {
     if (length < this.#minFrameBytes || length > this.#maxFrameBytes) {
       const wanted =
         `invalid length ${length}; expected ${this.#minFrameBytes} to ${this.#maxFrameBytes} bytes`;
-      throw new DecodeError(`read frame: ${wanted}${otherProtocol(length)}`);
+      throw new DecodeError(`cannot read frame: ${wanted}${otherProtocol(length)}`);
     }
     const from = this.#from + 4;
     if (this.#to - from < length) return false;

@@ -55,7 +55,7 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
   const timestampOf = options.timestamp as ReadingOptions["timestampOf"];
   if (timestampOf !== undefined && typeof timestampOf !== "function") {
     throw new UsageError(
-      `option timestamp has the type ${typeof timestampOf}; expected a function of the value`,
+      `the option "timestamp" has the type ${typeof timestampOf}; expected a function that takes a record's value`,
     );
   }
   return {

@@ -73,7 +73,9 @@ export async function declared(declare: () => unknown): Promise<Program> {
       'the program is not a function; expected one that declares streams, or () => import("./app.ts")',
     );
   }
-  if (shared[place] !== undefined) throw new UsageError("another program is being declared");
+  if (shared[place] !== undefined) {
+    throw new UsageError("cannot declare two stream programs at the same time");
+  }
   const program = new Program();
   shared[place] = program;
   let module: unknown;

@@ -187,13 +187,16 @@ export class Session {
         maxBufferedBytes: MAX_FETCHED_BYTES,
         ...options.fetcher,
         onReset: ({ topic, partition }, offset, newOffset) =>
-          clusters.reads.options.logger.warn("the next offset to read was deleted from a source topic", {
-            topic,
-            partition,
-            offset,
-            newOffset,
-            reason: `${topic}-${partition} has no offset ${offset}; continuing at offset ${newOffset}`,
-          }),
+          clusters.reads.options.logger.warn(
+            "records of a source topic were deleted before the program had read them",
+            {
+              topic,
+              partition,
+              offset,
+              newOffset,
+              reason: `${topic}-${partition} has no offset ${offset}; continuing at offset ${newOffset}`,
+            },
+          ),
       },
       listener: {
         onJoining: () => session!.#exclusive(() => session!.#onJoining()),
@@ -414,7 +417,7 @@ export class Session {
     this.#timeTimer = timers.after(TIME_INTERVAL_MS, () => {
       this.#time.look(this.#tasks.ready()).catch((error) => {
         if (!this.#isOver) {
-          logger.warn("stream time is waiting for the cluster", { reason: messageOf(error) });
+          logger.warn("stream time cannot advance until the cluster responds", { reason: messageOf(error) });
         }
       }).finally(() => this.#followTime());
     });

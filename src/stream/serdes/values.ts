@@ -80,8 +80,8 @@ function typed(value: unknown, depth: number): unknown {
   if (["Array", "Set", "Map"].includes(type)) return [type, Array.from(value as Iterable<unknown>, inner)];
   if (isFields(value)) return mapFields(value, inner);
   throw new UsageError(
-    `an object of class ${value.constructor?.name} cannot be stored, because it would come back without its methods; ` +
-      "expected plain objects, arrays, Date, Set, Map, Uint8Array and bigint, or a serde in the option value",
+    `an object of class ${value.constructor?.name} cannot be stored, because its methods would be lost; ` +
+      'use plain objects, arrays, Date, Set, Map, Uint8Array or bigint, or set a serde in the option "value"',
   );
 }
 

@@ -138,7 +138,7 @@ export const stepOfProcessor = (
   const process = processor(context as unknown as Context);
   if (typeof process !== "function") {
     throw new UsageError(
-      "process: its function is called once per task, and must return the function that handles records",
+      "the function passed to process() must return a record handler; it is called once per task",
     );
   }
   return (key, value, timestamp, headers) => {

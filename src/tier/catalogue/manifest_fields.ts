@@ -10,7 +10,7 @@ export function wholeNumber(value: unknown): number {
   const number = Number(value);
   if (Number.isSafeInteger(number) && number >= 0) return number;
   throw new DecodeError(
-    `read manifest: invalid value "${String(value).slice(0, 40)}", expected a whole number`,
+    `cannot read manifest: invalid value "${String(value).slice(0, 40)}", expected a whole number`,
   );
 }
 
@@ -20,7 +20,7 @@ export class ManifestFields {
 
   constructor(value: unknown, name: string) {
     if (typeof value !== "object" || value === null) {
-      throw new DecodeError(`read manifest: missing ${name}`);
+      throw new DecodeError(`cannot read manifest: missing ${name}`);
     }
     this.all = value as Readonly<Record<string, unknown>>;
   }
@@ -30,7 +30,7 @@ export class ManifestFields {
     try {
       value = JSON.parse(textOf(bytes) ?? "");
     } catch (error) {
-      throw new DecodeError(`read manifest: ${messageOf(error)}`);
+      throw new DecodeError(`cannot read manifest: ${messageOf(error)}`);
     }
     return new ManifestFields(value, "manifest");
   }

@@ -103,9 +103,11 @@ export function plainChunks(sizeBytes: number): object {
  */
 export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);
-  if (manifest.value("version") !== "1") throw new DecodeError("read manifest: expected version 1");
+  if (manifest.value("version") !== "1") throw new DecodeError("cannot read manifest: expected version 1");
   if (manifest.value("compression") !== false || manifest.value("encryption") !== undefined) {
-    throw new DecodeError("read manifest: expected a segment that is neither compressed nor encrypted");
+    throw new DecodeError(
+      "cannot read manifest: expected a segment that is neither compressed nor encrypted",
+    );
   }
   const metadata = manifest.fields("remoteLogSegmentMetadata");
   const ranges = manifest.fields("segmentIndexes");
@@ -118,13 +120,13 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
     .sort((a, b) => a.epoch - b.epoch);
   const [baseOffset, lastOffset] = [metadata.number("startOffset"), metadata.number("endOffset")];
   if (lastOffset < baseOffset || epochs.length === 0) {
-    throw new DecodeError("read manifest: an empty segment");
+    throw new DecodeError("cannot read manifest: the segment is empty");
   }
   // Accepts any integer as the timestamp, which retention needs. It is -1 for records without a timestamp, and huge if
   // producers send nanoseconds.
   const maxTimestampMs = Number(metadata.value("maxTimestampMs"));
   if (!Number.isInteger(maxTimestampMs)) {
-    throw new DecodeError("read manifest: missing maxTimestampMs");
+    throw new DecodeError("cannot read manifest: missing maxTimestampMs");
   }
   const segmentId = metadata.fields("remoteLogSegmentId");
   if (key !== undefined) checkPlace(key, segmentId.fields("topicIdPartition"), baseOffset);
@@ -146,7 +148,9 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
 function checkPlace(key: string, partition: ManifestFields, baseOffset: number): void {
   const index = partition.fields("topicPartition").number("partition");
   const place = `${String(partition.value("topicId")).slice(0, 22)}/${index}/${offsetName(baseOffset)}`;
-  if (!key.includes(place)) throw new DecodeError(`read manifest: it belongs to another segment, ${place}`);
+  if (!key.includes(place)) {
+    throw new DecodeError(`cannot read manifest: it belongs to another segment, ${place}`);
+  }
 }
 
 function rangeIn(indexes: ManifestFields, part: IndexPart, checksums: ManifestFields): IndexRange | null {
@@ -154,7 +158,7 @@ function rangeIn(indexes: ManifestFields, part: IndexPart, checksums: ManifestFi
   const range = indexes.fields(part);
   const byteLength = range.number("size");
   if (byteLength > MAX_INDEX_BYTES) {
-    throw new DecodeError(`read manifest: invalid index size of ${byteLength} bytes`);
+    throw new DecodeError(`cannot read manifest: invalid index size of ${byteLength} bytes`);
   }
   const checksum = checksums.value(part) === undefined ? {} : { crc: checksums.number(part) };
   return { position: range.number("position"), byteLength, ...checksum };

@@ -53,7 +53,7 @@ function webIdentity(config: BrokerConfig): CredentialSources["webIdentity"] {
   const roleArn = config.get("remote.storage.role.arn");
   if (roleArn === null) {
     throw new UsageError(
-      `remote.storage.role.arn: is not set; expected the role for the token in ${tokenFile}`,
+      `remote.storage.role.arn is not set; expected the role to assume with the token in ${tokenFile}`,
     );
   }
   return { roleArn, tokenFile, sessionName: config.get("remote.storage.role.session.name") ?? "sluice" };

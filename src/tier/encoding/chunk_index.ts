@@ -45,11 +45,11 @@ export function decodeChunkIndex(fields: ManifestFields): ChunkIndex {
   const [chunkBytes, totalBytes] = [fields.number("originalChunkSize"), fields.number("originalFileSize")];
   if (chunkBytes === 0 || chunkBytes > MAX_CHUNK_BYTES) {
     throw new DecodeError(
-      `read manifest: invalid chunk size of ${chunkBytes} bytes, expected 1 to ${MAX_CHUNK_BYTES}`,
+      `cannot read manifest: invalid chunk size of ${chunkBytes} bytes, expected 1 to ${MAX_CHUNK_BYTES}`,
     );
   }
   const count = Math.ceil(totalBytes / chunkBytes);
-  if (count > MAX_SIZES_BYTES) throw new DecodeError(`read manifest: invalid chunk count ${count}`);
+  if (count > MAX_SIZES_BYTES) throw new DecodeError(`cannot read manifest: invalid chunk count ${count}`);
   const isVariable = fields.value("type") === "variable";
   const sizes = isVariable ? decodeSizes(String(fields.value("transformedChunks")), count) : Array.from(
     { length: count },
@@ -57,7 +57,7 @@ export function decodeChunkIndex(fields: ManifestFields): ChunkIndex {
   );
   const limit = chunkBytes * MOST_OVERHEAD + OVERHEAD_BYTES;
   if (sizes.some((size) => size < 0 || size > limit)) {
-    throw new DecodeError("read manifest: the chunk sizes do not match the segment");
+    throw new DecodeError("cannot read manifest: the chunk sizes do not match the segment");
   }
   return chunkIndexOf(chunkBytes, totalBytes, sizes);
 }
@@ -108,11 +108,13 @@ function widthOf(value: number): number {
 /** Decodes the chunk sizes of a manifest. Throws DecodeError unless there are exactly `count` sizes. */
 function decodeSizes(text: string, count: number): number[] {
   const compressed = fromBase64(text);
-  if (compressed === null) throw new DecodeError("read manifest: the chunk sizes are not Base64");
+  if (compressed === null) throw new DecodeError("cannot read manifest: the chunk sizes are not Base64");
   try {
     const bytes = zstdDecompress(compressed, MAX_SIZES_BYTES);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    if (view.getInt32(0) !== count) throw new DecodeError(`found ${view.getInt32(0)}, expected ${count}`);
+    if (view.getInt32(0) !== count) {
+      throw new DecodeError(`found ${view.getInt32(0)} chunks, expected ${count}`);
+    }
     if (count <= 1) return count === 1 ? [view.getInt32(4)] : [];
     const [base, width] = [view.getInt32(4), view.getInt8(8)];
     const sizes: number[] = [];
@@ -123,6 +125,6 @@ function decodeSizes(text: string, count: number): number[] {
     }
     return [...sizes, view.getInt32(bytes.length - 4)];
   } catch (error) {
-    throw new DecodeError(`read manifest: invalid chunk sizes: ${messageOf(error)}`);
+    throw new DecodeError(`cannot read manifest: invalid chunk sizes: ${messageOf(error)}`);
   }
 }

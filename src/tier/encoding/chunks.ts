@@ -101,7 +101,7 @@ export class ChunkedContent implements ObjectContent {
     const bytes = cipher === null ? packed : await seal(cipher, nonce, packed, loop);
     const size = this.index.positions[chunk + 1]! - this.index.positions[chunk]!;
     if (bytes.length !== size) {
-      throw new StoreError(`a chunk has ${bytes.length} bytes, but had ${size} before`);
+      throw new StoreError(`a chunk has ${bytes.length} bytes, but had ${size} when it was first encoded`);
     }
     this.#last = { chunk, bytes };
     return bytes;

@@ -55,7 +55,7 @@ export function plainManifest(bytes: Uint8Array): { plain: Uint8Array; encoding:
 
 function encryptionIn(fields: ManifestFields): SegmentEncoding["encryption"] {
   const aad = fromBase64(String(fields.value("aad")));
-  if (aad === null) throw new DecodeError("read manifest: the aad is not Base64");
+  if (aad === null) throw new DecodeError("cannot read manifest: the aad is not Base64");
   return { dataKey: String(fields.value("dataKey")), aad };
 }
 
@@ -92,7 +92,9 @@ function movedIndexes(fields: ManifestFields, more: number) {
     const stored = { position: range.number("position"), byteLength: range.number("size") };
     const byteLength = stored.byteLength === 0 ? 0 : stored.byteLength + more;
     if (byteLength < 0) {
-      throw new DecodeError(`read manifest: ${name} has an invalid size of ${stored.byteLength} bytes`);
+      throw new DecodeError(
+        `cannot read manifest: ${name} has an invalid size of ${stored.byteLength} bytes`,
+      );
     }
     ranges[name] = { position, size: byteLength };
     indexes.push({ plain: { position, byteLength }, stored });

@@ -155,7 +155,9 @@ export class EncodedStore extends StoreLayer {
   ): Promise<Uint8Array> {
     const { chunkBytes, totalBytes } = encoding.chunks;
     const end = position + target.length;
-    if (end > totalBytes) throw new StoreError(`read ${key}: it ends at ${totalBytes}, expected ${end}`);
+    if (end > totalBytes) {
+      throw new StoreError(`cannot read ${key}: it ends at ${totalBytes}, expected ${end}`);
+    }
     for (let done = 0; done < target.length;) {
       const chunk = Math.floor((position + done) / chunkBytes);
       const content = await this.#chunk(key, encoding, chunk);
@@ -288,7 +290,7 @@ function* copied(bytes: Uint8Array, target: Uint8Array): PlainSteps<void> {
 
 /** Converts a DecodeError into a StoreError that names the object. Returns other errors unchanged. */
 function unreadable(key: string, error: unknown): unknown {
-  return error instanceof DecodeError ? new StoreError(`read ${key}: ${error.message}`) : error;
+  return error instanceof DecodeError ? new StoreError(`cannot read ${key}: ${error.message}`) : error;
 }
 
 /** The key of a segment's object without its suffix. */

@@ -65,7 +65,9 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
     return claim === null ? History.ANY : new History(claim.terms);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new StoreError(`${error.message}; a running cluster rewrites it, otherwise delete it`);
+    throw new StoreError(
+      `${error.message}; a running cluster repairs this object; if the cluster is stopped, delete the object`,
+    );
   }
 }
 

@@ -36,7 +36,7 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
     new Map(diverging.map(({ segment, offset }) => [stemOf(stored.keyOf(segment)), offset])),
   );
   logger.warn(
-    "discarded stored records that the leader's log lacks, after a restore or an unclean election",
+    "discarded records in remote storage, because the leader's log does not have them after a restore or an unclean election",
     {
       partition: log.name,
       from: diverging.reduce((lowest, { offset }) => Math.min(lowest, offset), Infinity),
@@ -74,7 +74,9 @@ export async function continueBehindStore(parts: Reconciliation): Promise<void> 
   const endOffset = await storedEnd(parts);
   const { latestEpoch } = log.epochs;
   if (endOffset <= log.logEndOffset) return;
-  if (!parts.isLeader() || log.isBusy) throw new StoreError(`${log.name} may have another leader`);
+  if (!parts.isLeader() || log.isBusy) {
+    throw new StoreError(`this broker may no longer be the leader of ${log.name}`);
+  }
   await log.truncateFullyAndStartAt(endOffset);
   log.beginEpoch(latestEpoch);
   logger.warn(

@@ -117,7 +117,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
 
   async #confirmRemoval(key: string): Promise<void> {
     await this.confirm();
-    if (!this.mayRemove(key)) throw new StoreError(`remove ${key}: the former writer may still need it`);
+    if (!this.mayRemove(key)) {
+      throw new StoreError(`cannot remove ${key}: the former writer may still need it`);
+    }
   }
 
   /** Reads the claim, and renews or acquires it if possible. Call it every `renewalMs`. Throws StoreError. */

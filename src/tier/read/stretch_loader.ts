@@ -55,7 +55,9 @@ export class StretchLoader {
     const inForce = await this.#parts.inForce();
     const at = indexOfOffset(inForce, offset);
     const found = inForce[at];
-    if (found === undefined) throw new StoreError(`read ${this.#name}: offset ${offset} is not stored`);
+    if (found === undefined) {
+      throw new StoreError(`cannot read ${this.#name}: offset ${offset} is not stored`);
+    }
     const segmentKey = this.#keyOf(found.segment);
     if (found.segment.isEncoded) await this.indexes.rangesOf(found.segment);
     // Compaction may have left the segment empty.

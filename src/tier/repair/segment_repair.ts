@@ -74,7 +74,7 @@ async function readManifest(
   const listed = objects[MANIFEST];
   if (listed !== undefined) return (await readManifests(store, [listed])).segments.get(key);
   if (!await hasObject(store, key + MANIFEST)) return undefined;
-  throw new StoreError(`repair ${key}: its manifest is not listed yet`);
+  throw new StoreError(`cannot repair ${key}: its manifest is not listed yet`);
 }
 
 /**

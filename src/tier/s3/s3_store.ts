@@ -130,7 +130,7 @@ export class S3Store implements ObjectStore {
   #objectIn(xml: string): StoredObject {
     const [key, stored, size] = ["Key", "LastModified", "Size"].map((name) => elementsIn(xml, name)[0]);
     if (key === undefined || stored === undefined) {
-      throw new StoreError("list objects: an object has no key or no modification time");
+      throw new StoreError("cannot list objects: an object has no key or no modification time");
     }
     return {
       key: key.slice(this.#prefix.length),
@@ -164,7 +164,9 @@ export class S3Store implements ObjectStore {
         !isAnswer(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))
       ) {
         throw new StoreError(
-          `list s3://${query["prefix"]}: the response is not a listing, or has no valid continuation token`,
+          `cannot list s3://${
+            query["prefix"]
+          }: the response is not a listing, or has no valid continuation token`,
         );
       }
       yield page;

@@ -44,7 +44,7 @@ export class UnfinishedUploads {
       const query = { uploads: "", prefix };
       const page = await this.#client.text({ method: "GET", key: "", query, ...LISTING });
       if (!isAnswer(page, "ListMultipartUploadsResult")) {
-        throw new StoreError(`list uploads of ${prefix}: the response is not a listing`);
+        throw new StoreError(`cannot list uploads of ${prefix}: the response is not a listing`);
       }
       return sectionsIn(page, "Upload").flatMap((xml) => {
         const [[key], [uploadId]] = [elementsIn(xml, "Key"), elementsIn(xml, "UploadId")];

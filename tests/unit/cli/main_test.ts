@@ -99,7 +99,7 @@ Deno.test("values that cannot be are refused with the option, the value and what
     ["topic create t --config a --config b", /"b" is a second file of client configs/],
     ["topic trim t", /--before/],
     ["topic create", /Expected the name of at least one topic/],
-    ["topic alter t", /nothing to change; expected --partitions, --config or --delete-config/],
+    ["topic alter t", /missing option; expected --partitions, --config or --delete-config/],
     ["consume t --from yesterday", /--from.*invalid position "yesterday"; expected start, end/],
     ["consume t --format %x", /--format: unknown placeholder "%x" in "%x"/],
     ["consume t --count 0", /--count/],

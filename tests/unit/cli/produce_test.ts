@@ -251,7 +251,10 @@ Deno.test("produce says once why it waits when brokers refuse records for now", 
   try {
     const { code, stderr } = await produce(fake, "t", "x\n");
     assert.equal(code, 0);
-    assert.match(stderr, /^not stored yet, retrying: t-0: fewer replicas are in sync than [^\n]*\n$/);
+    assert.match(
+      stderr,
+      /^the records are not stored yet; retrying: t-0: fewer replicas are in sync than [^\n]*\n$/,
+    );
     assert.deepEqual(fake.values("t"), ["x"]);
   } finally {
     fake.close();

@@ -46,6 +46,6 @@ Deno.test("options and functions that would be without effect are refused when t
   }, /schedule: expected the clock, "stream" or "wall"/);
   await refused(
     () => void orders().process(untyped(() => {})),
-    /process: .*, and must return the function that handles records/,
+    /process\(\) must return a record handler/,
   );
 });

@@ -170,7 +170,7 @@ Deno.test("tier: an encrypted segment without its key, or changed, is an error t
   await assert.rejects(
     storeOn(inner, plain, [["key2", keyPair]]).get(`${key}.rsm-manifest`),
     new StoreError(
-      `read ${key}.rsm-manifest: it is encrypted with the key pair "key1", but ` +
+      `cannot read ${key}.rsm-manifest: it is encrypted with the key pair "key1", but ` +
         'rsm.config.encryption.key.pairs has "key2"',
     ),
   );
@@ -179,7 +179,7 @@ Deno.test("tier: an encrypted segment without its key, or changed, is an error t
   inner.objects.get(`${key}.log`)![100]! ^= 1;
   await assert.rejects(
     store.get(`${key}.log`, { position: 0, byteLength: 10 }),
-    new StoreError(`read ${key}.log: it was changed, or encrypted with another key`),
+    new StoreError(`cannot read ${key}.log: it was changed, or encrypted with another key`),
   );
 });
 

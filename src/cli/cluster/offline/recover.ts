@@ -145,7 +145,7 @@ async function checkLost(
     if (connection === null) continue;
     connection.close();
     throw new CommandError(
-      `controller ${id} is not lost: a process is listening at ${formatAddress(endpoint)}`,
+      `controller ${id} seems to be running: a process is listening at ${formatAddress(endpoint)}`,
     );
   }
 }

@@ -54,7 +54,9 @@ export function commandWords(command: string): string[] {
   const word = /(?:[^\s"']|"[^"]*"|'[^']*')+/g;
   const words = command.match(word) ?? [];
   if (words.length === 0 || command.replace(word, "").trim() !== "") {
-    throw new UsageError("sasl.password.command: expected a program with its arguments, and quotes in pairs");
+    throw new UsageError(
+      "sasl.password.command: invalid command; expected a program and its arguments, with balanced quotes",
+    );
   }
   return words.map((one) => one.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }

@@ -143,8 +143,9 @@ export function stopRequests(
   const signals = hasRestart ? ["SIGINT", "SIGTERM"] as const : ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   const handlers = signals.map((signal) =>
     process.onSignal(signal, () => {
-      if (signal === "SIGHUP" && process.outlivesTerminal) logger.info("ignoring SIGHUP, as under nohup");
-      else ask(signal);
+      if (signal === "SIGHUP" && process.outlivesTerminal) {
+        logger.info("ignoring SIGHUP, because the process was started with nohup or similar");
+      } else ask(signal);
     })
   );
   return { requested: promise, ask, release: () => handlers.forEach((remove) => remove()) };

@@ -73,7 +73,10 @@ async function unpack(bytes: Uint8Array, encoding: string, { loop, maxBytes }: B
     if (isTooLarge(error) || (error as { code?: unknown }).code === "ERR_BUFFER_TOO_LARGE") {
       throw new Problem(413, `the body holds more than ${maxBytes} bytes after decompression`);
     }
-    throw new Problem(400, `the body is not ${encoding}, as its content-encoding says: ${messageOf(error)}`);
+    throw new Problem(
+      400,
+      `the body has the content-encoding ${encoding}, but cannot be decompressed: ${messageOf(error)}`,
+    );
   }
 }
 

@@ -166,7 +166,7 @@ class Keys {
       .catch((error) => {
         const { backoffMs, maxBackoffMs } = this.#source;
         this.#waitMs = Math.min(Math.max(backoffMs, this.#waitMs * 2), maxBackoffMs);
-        throw new Error(`fetch the identity provider's keys: ${messageOf(error)}`);
+        throw new Error(`cannot fetch the identity provider's keys: ${messageOf(error)}`);
       })
       .finally(() => this.#fetching = null);
     return this.#fetching;

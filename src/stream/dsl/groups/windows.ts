@@ -80,7 +80,9 @@ export function hopping(size: Duration, advance: Duration, options: WindowOption
   const sizeMs = msOf(size, "window", 1);
   const advanceMs = msOf(advance, "advance", 1);
   if (advanceMs > sizeMs) {
-    throw new UsageError(`advance: ${advanceMs} ms is more than the window of ${sizeMs} ms`);
+    throw new UsageError(
+      `the window advance of ${advanceMs} ms is larger than the window size of ${sizeMs} ms`,
+    );
   }
   return { kind: "time", sizeMs, advanceMs, startMs: 0, ...windowOf(options) };
 }
@@ -89,7 +91,7 @@ export function hopping(size: Duration, advance: Duration, options: WindowOption
 export function unlimited(options: { readonly start?: number } = {}): TimeWindows {
   const { start = 0 } = checked("unlimited", options, ["start"]);
   if (!Number.isSafeInteger(start) || start < 0) {
-    throw new UsageError(`unlimited: invalid time ${start}; expected milliseconds since 1970`);
+    throw new UsageError(`unlimited(): invalid start time ${start}; expected milliseconds since 1970`);
   }
   const sizeMs = Number.MAX_SAFE_INTEGER - start;
   return { kind: "time", sizeMs, advanceMs: sizeMs, startMs: start, ...windowOf({}) };

@@ -99,10 +99,13 @@ export class Application {
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
-      logger.warn("this application treats keys as different if their properties are in a different order", {
-        reason:
-          `${key}; write them in one order, or run "sluice stream reset ${applicationId}", which deletes its state`,
-      });
+      logger.warn(
+        "in this application, the order of a key's properties matters: {a, b} and {b, a} are different keys",
+        {
+          reason:
+            `${key}; write them in one order, or run "sluice stream reset ${applicationId}", which deletes its state`,
+        },
+      );
     try {
       const former = await readApplication(this.#cluster, applicationId);
       for (const topic of existing) if (!former?.topics.includes(topic)) await this.#checkOwner(topic);
@@ -127,9 +130,12 @@ export class Application {
     } catch (error) {
       if (!isDenied(error)) throw error;
       keyForm.isSorted = false;
-      logger.warn("the application cannot save its list of stores, so program changes are not checked", {
-        reason: (error as Error).message,
-      });
+      logger.warn(
+        "the application cannot save its list of stores, so incompatible changes of the program cannot be detected",
+        {
+          reason: (error as Error).message,
+        },
+      );
     }
   }
 
@@ -147,7 +153,7 @@ export class Application {
     }
     for (const topic of lost) {
       if (stores.some((one) => one.topic === topic)) continue;
-      this.#cluster.options.logger.warn(`repartition topic "${topic}" is missing, and is created again`, {
+      this.#cluster.options.logger.warn(`repartition topic "${topic}" is missing; creating it again`, {
         reason: "its unprocessed records and the stream time of its tasks are lost",
       });
     }

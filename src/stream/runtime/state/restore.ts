@@ -66,7 +66,7 @@ async function restoreStore(
   // Warns if the changelog has lost its first records. The startup check also looks for this, but the records may have
   // been deleted since then.
   if (start > 0 && retentionMs === null && !local.positions.has(topic)) {
-    cluster.options.logger.warn(`store "${name}" may lack rows`, {
+    cluster.options.logger.warn(`store "${name}" may be missing rows`, {
       reason: `records were deleted from changelog ${topic}-${partition} before offset ${start}`,
     });
   }

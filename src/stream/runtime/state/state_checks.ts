@@ -77,9 +77,12 @@ export async function warnOfRetention(cluster: Cluster, changelogs: readonly Cha
   const topics = changelogs.filter(({ retentionMs }) => retentionMs === null).map(({ topic }) => topic);
   for (const [topic, policy] of await topicConfigValues(cluster, topics, "cleanup.policy")) {
     if (!policy.includes("delete")) continue;
-    cluster.options.logger.warn(`retention may delete rows of a store from its changelog "${topic}"`, {
-      reason: `it has cleanup.policy=${policy}; expected compact`,
-    });
+    cluster.options.logger.warn(
+      `a store may lose rows, because retention deletes records from its changelog "${topic}"`,
+      {
+        reason: `it has cleanup.policy=${policy}; expected compact`,
+      },
+    );
   }
 }
 

@@ -16,7 +16,7 @@ export async function readWholeLog(log: PartitionLog, endOffset: number, loop: L
   try {
     await runSteps(steps, { loop, what: "tier: back up" });
   } catch (error) {
-    throw new StoreError(`back up ${log.name}: ${messageOf(error)}`);
+    throw new StoreError(`cannot back up ${log.name}: ${messageOf(error)}`);
   }
   return bytes.toBytes();
 }

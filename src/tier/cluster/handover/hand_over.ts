@@ -114,7 +114,7 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
         .filter((key) => stored.objects.segments.get(key)?.[INDEXES] === undefined);
       if (lacking !== undefined) {
         throw new UsageError(
-          `${lacking}${INDEXES} is missing: start the node to rebuild it, then stop the node`,
+          `the index object ${lacking}${INDEXES} is missing; start the node, which rebuilds the object, and stop it again`,
         );
       }
       partitions.push(stored);

@@ -36,7 +36,7 @@ export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): 
   let [count, movedBack] = [0, 0];
   for (const batch of batches(bytes)) {
     const fault = verifyBatch(batch.bytes, batch.at);
-    if (fault !== null) throw new DecodeError(`read group offsets: ${fault} at ${batch.at}`);
+    if (fault !== null) throw new DecodeError(`cannot read group offsets: ${fault} at ${batch.at}`);
     const builder = new BatchBuilder();
     for (const { key, value } of recordsOf(batch)) {
       const record = key === null ? null : decodeGroupRecord(key, value);

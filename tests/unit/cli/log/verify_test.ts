@@ -210,7 +210,7 @@ Deno.test("verify: damaged snapshots and small files are found", async () => {
   const producers = await verifyAfter((directory) => {
     change(`${directory}/codecs-0/00000000000000000060.snapshot`, (bytes) => void (bytes[20]! ^= 1));
   });
-  assert.match(onlyDamage(producers), /60\.snapshot: damaged: read producer snapshot: crc mismatch$/);
+  assert.match(onlyDamage(producers), /60\.snapshot: damaged: cannot read producer snapshot: crc mismatch$/);
   const metadata = await verifyAfter((directory) => {
     change(
       `${directory}/__cluster_metadata-0/00000000000000000067-0000000001.checkpoint`,
@@ -224,7 +224,7 @@ Deno.test("verify: damaged snapshots and small files are found", async () => {
       (text) => text.replace("version: 0", "version: x"),
     );
   });
-  assert.match(onlyDamage(text), /codecs-0\/partition\.metadata: damaged: read partition\.metadata/);
+  assert.match(onlyDamage(text), /codecs-0\/partition\.metadata: damaged: cannot read partition\.metadata/);
   const checkpoint = await verifyAfter((directory) => {
     changeText(`${directory}/log-start-offset-checkpoint`, (text) => text.replace("17", "seventeen"));
   });

@@ -166,7 +166,7 @@ Deno.test("variables in a server.properties get their values from Kafka's own pr
   assert.deepEqual([config.get("cluster.id"), warnings], ["${other:x}", []]);
   assert.match(
     await refused(load(provider("env", "EnvVar") + "log.dirs=${env:NOWHERE}\n")),
-    /^log\.dirs: no value found for \$\{env:NOWHERE\}$/,
+    /^log\.dirs: the config provider has no value for \$\{env:NOWHERE\}$/,
   );
   assert.match(
     await refused(load("config.providers.vault.class=com.example.Vault\nlog.dirs=${vault:a:b}\n")),

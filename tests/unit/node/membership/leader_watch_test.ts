@@ -15,5 +15,5 @@ Deno.test("a node misses a controller only after it has checked its logs and joi
   assert.equal(due.length, 0);
   watch.start();
   due[0]!();
-  assert.match(warnings.join(), /this node knows no active controller/);
+  assert.match(warnings.join(), /this node cannot find an active controller/);
 });

@@ -33,7 +33,7 @@ export async function stayAfterAll(
     mustSucceed("allow new replicas", await cordonBroker(cluster, node.id, false));
     disk.remove(note);
   } catch (error) {
-    run.logger.error("this broker gets no new replicas, because it had started to leave the cluster", {
+    run.logger.error("this broker gets no new replicas, because it is still marked as leaving the cluster", {
       reason: messageOf(error),
     });
   } finally {

@@ -212,7 +212,7 @@ async function remoteSchema(
   const { subject = `${column.topic}-${column.part}`, schema, type: schemaType = "AVRO" } = choice;
   if (choice.version !== undefined) {
     throw new SchemaError(
-      "sluice dashboard does not support the field version of a schema; use the field id",
+      "sluice dashboard cannot select a schema by its version; use its id",
     );
   }
   const id = choice.id ??
