@@ -49,6 +49,8 @@ export class ClusterWatch {
   readonly #logs = new Map<string, CommittedBatches>();
   readonly #seen = new Map<SimNode, Map<string, SeenReplica>>();
   readonly #names = new WeakMap<Partition, string>();
+  /** The leader epoch in which each record of a follower's progress was first seen. */
+  readonly #progressEpochs = new WeakMap<object, number>();
   #powerCuts = 0;
   #rounds = 0;
 
@@ -158,6 +160,7 @@ export class ClusterWatch {
       if (log.isBusy) continue;
       this.#checkBounds(partition, machine.host);
       this.#checkLosses(partition, machine.host);
+      this.#checkProgress(partition, machine.host);
       if (this.#cluster.damage.has(node, partition)) {
         // The replica's files are compared from their beginning once it is repaired.
         this.#seen.get(node)!.delete(name);
@@ -244,6 +247,23 @@ export class ClusterWatch {
       this.#names.set(partition, name = `${partition.topic}-${partition.index} ${partition.topicId}`);
     }
     return name;
+  }
+
+  /**
+   * A follower may truncate its log between two leader epochs, so its earlier progress says nothing. Trusting that
+   * progress loses records only in rare seeds, so this check looks at the cause.
+   */
+  #checkProgress({ leading, leaderEpoch, topic, index }: Partition, host: string): void {
+    for (const follower of leading?.followers ?? []) {
+      const firstEpoch = this.#progressEpochs.get(follower) ?? leaderEpoch;
+      this.#progressEpochs.set(follower, firstEpoch);
+      this.#world.findings.require(
+        firstEpoch === leaderEpoch,
+        "a follower's progress counts in one leader epoch",
+        () =>
+          `${topic}-${index} on ${host}: epoch ${leaderEpoch} has ${follower.id}'s progress of epoch ${firstEpoch}`,
+      );
+    }
   }
 
   /** No fault destroys the last copy of a committed batch. */
