@@ -74,7 +74,7 @@ async function light({ bootstrap, name, leaderPorts }: Topic, batches: number): 
 export const replicatedLoads: readonly ReplicatedLoad[] = [
   { name: "16 KiB batches, few in flight", partitions: 12, batches: 4_000, send: kcat(true) },
   { name: "16 KiB batches, many in flight", partitions: 12, batches: 8_000, send: kcat(false) },
-  { name: "light traffic with a reader", partitions: 3, batches: 3_000, send: light },
+  { name: "single records with a reader", partitions: 3, batches: 3_000, send: light },
 ];
 
 /** Runs `task` with a new topic that has a replica on each node. */
