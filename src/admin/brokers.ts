@@ -39,9 +39,9 @@ export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Pl
 const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => `${topic}-${index}`;
 
 /**
- * Plans the moves that take all replicas off the broker `node`, except those of the partitions in `givenUp`. If a
- * replica has no broker to move to, the result has an `obstacle` and no moves. With `fewerReplicas`, such a replica is
- * dropped instead, unless it is the partition's last one.
+ * Plans the moves that take all replicas off the broker `node`. The partitions in `givenUp` are skipped. If no broker
+ * can take a replica, the result has an `obstacle` and no moves. With `fewerReplicas`, the plan drops such a replica
+ * instead, but it never drops the last replica of a partition.
  */
 export function drainPlan(
   facts: BalanceFacts,

@@ -52,7 +52,7 @@ async function findBroker(cluster: Cluster, { type, name }: ConfigResource): Pro
   }
 }
 
-/** The two operations for one kind of resource. */
+/** Creates the operations that describe and change the configs of one kind of resource. */
 function configOperations<Fields extends Shape>(kind: {
   readonly name: string;
   readonly noun: string;

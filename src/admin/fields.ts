@@ -138,7 +138,7 @@ export const timestamp: Schema<Long> = either("Unix milliseconds or a time such 
   } satisfies Schema<Long>,
 ]);
 
-/** A time in a query: Unix milliseconds, or text. */
+/** Creates the schema of a time in a URL query: Unix milliseconds, or text. */
 export function timeParameter(description: string): Schema<Long> {
   const parse = (text: string) => {
     const ms = /^\d+$/.test(text) ? parseLong(text) : parseMoment(text);

@@ -1,4 +1,4 @@
-/** Finds long-running transactions, and the partitions where they block committed reads. */
+/** Finds long-running transactions, and the partitions in which they block read_committed consumers. */
 
 import { describeTransaction, isOpen, listTransactions, openIn } from "../client/admin/transactions.ts";
 import type { Cluster } from "../client/cluster.ts";
@@ -6,11 +6,14 @@ import { keyOf } from "../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../client/leaders.ts";
 import { LATEST, reachableOffsets } from "../client/offsets.ts";
 
-/** Transactions that have been open for fewer milliseconds than this are normal traffic and are not reported. */
+/**
+ * A transaction is reported only after it has been open for this many milliseconds. Shorter transactions are normal
+ * traffic.
+ */
 const MIN_OPEN_MS = 2_000;
-/** A transaction counts as hanging if no coordinator knows it and it has had no write for this many milliseconds. */
+/** A transaction counts as hanging after this many milliseconds without a write, if no coordinator knows it. */
 const HANGING_MS = 15_000;
-/** Upper limit on the number of transactions, and on the number of blocked partitions, that are described. */
+/** The maximum number of transactions to describe. The same limit applies to blocked partitions. */
 const MAX_DESCRIBED = 100;
 
 /** A partition in which consumers with read_committed wait for a transaction. */
@@ -81,8 +84,8 @@ export async function openTransactions(
  * transaction.
  */
 async function blockedPartitions(cluster: Cluster, places: readonly TopicPartition[]) {
-  // Reads the end offsets before the last stable offsets. New records advance both, so in the opposite order a
-  // partition could look blocked by mistake.
+  // Reads the end offsets first and the last stable offsets second. New records advance both offsets. In the opposite
+  // order, a record that arrives between the two reads could make a partition look blocked.
   const ends = await reachableOffsets(cluster, places, LATEST);
   const stable = await reachableOffsets(cluster, places, LATEST, "read_committed");
   const held = places.filter((one) => (stable.get(keyOf(one)) ?? Infinity) < (ends.get(keyOf(one)) ?? 0))

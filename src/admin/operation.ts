@@ -16,8 +16,8 @@ import {
 } from "./schema.ts";
 
 /**
- * The user on whose behalf an operation runs. Needed when the client has more rights than this user, as it does inside
- * a node.
+ * The user on whose behalf an operation runs. This is needed when the Kafka client has more rights than the user, which
+ * is the case inside a node.
  */
 export interface Caller {
   /**
@@ -58,8 +58,8 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   readonly summary: string;
   readonly description?: string;
   /**
-   * The rights that the caller needs on the resource named by the input field `topic`, `group` or `transactionalId`.
-   * Without such a field, the caller needs them on all topics or on the cluster.
+   * The rights that the caller needs. They apply to the resource in the input field `topic`, `group` or
+   * `transactionalId`. If the input has no such field, they apply to all topics or to the cluster.
    */
   readonly needs: readonly Right[];
   readonly input: Fields;
@@ -72,8 +72,8 @@ export interface OperationDefinition<Fields extends Shape, Output> {
   /** Whether this input only asks for a preview. */
   isDryRun?(input: ShapeOf<Fields>): boolean;
   /**
-   * The slowest component that the operation waits for. It is declared because a waiting request delays all later
-   * requests on the same connection. Default: "broker" for GET, "controller" for other methods.
+   * The slowest component that the operation waits for. Operations declare this because a waiting request delays all
+   * later requests on the same connection. The default is "broker" for GET, and "controller" for other methods.
    */
   readonly waitsFor?: "broker" | "coordinator" | "controller";
   run(cluster: Cluster, input: ShapeOf<Fields>, caller: Caller): Promise<NoInfer<Output>>;
@@ -117,7 +117,7 @@ export function operation<Fields extends Shape, Output = void>(
   };
 }
 
-/** The names of the input fields that are in the path, in their order. */
+/** Returns the names of the input fields that appear in the route's path, from left to right. */
 export function pathFields({ route }: Pick<AnyOperation, "route">): string[] {
   return [...route.matchAll(/\{(\w+)\}/g)].map(([, name]) => name!);
 }

@@ -49,8 +49,8 @@ const programState = struct({
 });
 
 /**
- * Combines the states of a program on the live brokers (`alive`) into one state. It is "failing" if the program fails
- * on any broker, otherwise "running" if any broker runs it.
+ * Combines a program's states on the live brokers (`alive`) into one state. The result is "failing" if the program
+ * fails on any broker. If it fails nowhere and at least one broker runs it, the result is "running".
  */
 export function stateOfProgram(program: Program, alive: ReadonlySet<number>): Infer<typeof programState> {
   const brokers = [...program.instances].filter(([id]) => alive.has(id)).sort(([a], [b]) => a - b)

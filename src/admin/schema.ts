@@ -31,7 +31,7 @@ export interface Schema<T> {
 /** The type of the values of a schema. */
 export type Infer<S> = S extends Schema<infer T> ? T : never;
 
-/** A value does not match its schema: `message` names the value and what was expected. */
+/** The error for a value that does not match its schema. `message` names the value and says what was expected. */
 export class InvalidValue extends Error {
   override readonly name = "InvalidValue";
   #path: (string | number)[] = [];
@@ -64,8 +64,8 @@ function fault(value: unknown, wanted: string): InvalidValue {
 }
 
 /**
- * Creates a schema for a scalar. `accept` returns the value, or undefined if it is invalid. `wanted` describes the
- * valid values.
+ * Creates a schema for a scalar. `accept` returns a valid value, and returns undefined for an invalid one. `wanted`
+ * describes the valid values.
  */
 function scalar<T>(
   json: JsonSchema,
@@ -109,7 +109,10 @@ export function string(options: {
   });
 }
 
-/** A schema for text that is converted by `parse`. `parse` throws `UsageError` for invalid text. */
+/**
+ * Creates a schema for text that the function `parse` converts to a value. That function throws `UsageError` for
+ * invalid text.
+ */
 export function parsed<T>(parse: (text: string) => T, options: Parameters<typeof string>[0]): Schema<T> {
   const text = string(options);
   const read = (value: unknown) => {
@@ -394,10 +397,7 @@ export function either<const S extends readonly Schema<unknown>[]>(
   };
 }
 
-/**
- * The key under which a `$ref` object keeps the schema that it refers to. The key is a symbol, so it is not serialized
- * to JSON.
- */
+/** A `$ref` object stores its target schema under this key. The key is a symbol, so it is not serialized to JSON. */
 export const COMPONENT: unique symbol = Symbol("component");
 
 /** A named schema. The OpenAPI document defines it once and refers to it with `$ref`. */

@@ -103,7 +103,8 @@ export const abortTransaction = operation({
   needs: [TransactionRight.WRITE],
   input: { transactionalId },
   async run(cluster, { transactionalId }) {
-    // Checks first that the transactional id exists. An abort takes over the id, and would create a missing id.
+    // Checks first that the transactional id exists. An abort takes over the id, so without this check it would create
+    // an id that did not exist.
     await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
   },
 });

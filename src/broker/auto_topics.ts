@@ -22,8 +22,8 @@ export interface TopicToCreate {
 }
 
 /**
- * The replication factor for a coordinator's topic, limited by the number of brokers. Without this limit, a cluster
- * with too few brokers could never create the topic, and clients would hang.
+ * Returns the replication factor for a coordinator's topic: the configured value, but at most the number of brokers.
+ * Without this limit, a cluster with too few brokers could never create the topic, and clients would hang.
  */
 export function possibleReplicas(configured: number, { image }: MetadataCache, config: BrokerConfig): number {
   const alive = [...image.brokers.values()].filter(({ id }) => isAlive(image, id));
@@ -62,8 +62,8 @@ const VISIBLE_TIMEOUT_MS = 5_000;
  */
 const ANSWER_TIMEOUT_MS = 500;
 /**
- * How long the deletion of a topic is remembered. A client that requests the topic during this time may only be
- * checking that it is gone.
+ * How long the broker remembers that a topic was deleted. A client that requests the topic during this time may just
+ * want to confirm the deletion.
  */
 const DELETION_REMEMBERED_MS = 5_000;
 
@@ -122,9 +122,9 @@ export class AutoTopics {
   }
 
   /**
-   * Creates `topic` unless that is already in progress. Resolves with NONE once its leaders are known here. Otherwise
-   * it resolves with an error code after a short timeout, or at once if there is no active controller; the creation
-   * continues in the background.
+   * Creates `topic`, unless its creation is already in progress. Resolves with NONE once this broker knows the topic's
+   * leaders. If that does not happen within a short timeout, resolves with an error code. If there is no active
+   * controller, resolves with an error code at once. In both cases the creation continues in the background.
    */
   async create(topic: TopicToCreate): Promise<number> {
     this.#begin([topic], (request) => {

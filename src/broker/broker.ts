@@ -73,8 +73,8 @@ export interface BrokerOptions {
   readonly features: readonly SupportedFeature[];
   readonly advertised: BrokerContext["advertised"];
   /**
-   * Validates changes to this broker's configs, as far as the checks must run on this machine. Returns an error
-   * message, or null if the changes are valid.
+   * Runs the checks of a broker config change that can only be done on this machine. Returns an error message, or null
+   * if the change is valid.
    */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Creates the component that moves segments to remote storage; omitted without remote storage. */
@@ -108,8 +108,9 @@ export interface BrokerPresence {
 /** The timeout for connecting to another broker. */
 const CONNECT_TIMEOUT_MS = 3_000;
 /**
- * How many connection attempts to the controller fit into one broker session. The kernel retransmits a SYN with
- * exponential back-off, so a single long attempt could miss a recovered network for most of the session.
+ * The number of attempts to connect to the controller within one broker session timeout. Several short attempts are
+ * better than a long one, because the kernel retransmits a SYN with exponential back-off. A long attempt could take
+ * most of the session to notice that the network has recovered.
  */
 const CONNECTS_PER_SESSION = 3;
 /**
@@ -126,8 +127,8 @@ export class Broker {
   readonly #replication: Replication;
   readonly #parts = new Parts();
   /**
-   * A separate controller channel for heartbeats. A heartbeat timeout closes the connection. On a shared connection,
-   * other requests would then be retried although the controller may have executed them.
+   * A separate controller channel for heartbeats. A heartbeat timeout closes the connection. If other requests shared
+   * that connection, they would be retried, although the controller may already have executed them.
    */
   readonly #heartbeats: ControllerChannel;
   #lifecycle: BrokerLifecycle | undefined;
@@ -253,8 +254,8 @@ export class Broker {
       // move.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
-        // When topics change while a disk is full, sends a heartbeat at once, so that the controller can move new
-        // partitions from that disk to other brokers.
+        // Sends a heartbeat at once if topics change while a disk is full. The controller can then move new partitions
+        // from that disk to other brokers.
         onMetadata: ({ topics }) =>
           topics.size > 0 && this.#directories().full.length > 0 && this.#lifecycle?.tell(),
         stop: () => diskGuard.stop(),
@@ -374,7 +375,10 @@ export class Broker {
     return this.#lifecycle?.epoch ?? -1;
   }
 
-  /** When the controller last accepted a heartbeat, in monotonic milliseconds; -Infinity before the first. */
+  /**
+   * The time at which the controller last accepted a heartbeat, in monotonic milliseconds. It is -Infinity before the
+   * first heartbeat.
+   */
   get heardMs(): number {
     return this.#heardMs;
   }
@@ -398,7 +402,10 @@ export class Broker {
     return this.#context.groups;
   }
 
-  /** The current number of fetch sessions, their limit, and the number of waiting produce requests. */
+  /**
+   * The current number of fetch sessions, the maximum number of fetch sessions, and the number of waiting produce
+   * requests.
+   */
   get held() {
     const { fetchSessions, replicas, config } = this.#context;
     return {
@@ -502,9 +509,9 @@ export class Broker {
   }
 
   /**
-   * Flushes the logs with `flush.messages=1`, in which a killed process may have left unflushed records. Such logs
-   * expose only flushed records. Without this flush, clients would see a log end below offsets that they have already
-   * read.
+   * Flushes every log that has `flush.messages=1`, because a killed process may have left unflushed records in it.
+   * Clients can read only the flushed records of such a log. Without this flush, a client could see a log end offset
+   * that is lower than offsets that it has already read.
    */
   async #untilReadable(): Promise<void> {
     const flushed = [...this.#context.replicas.partitions()]

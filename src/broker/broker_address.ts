@@ -22,8 +22,8 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
   const { listener, local } = context.connection;
   if (id === broker.nodeId) return broker.advertised.get(listener) ?? local;
   const known = broker.metadata.image.brokers.get(id);
-  // If the other broker lacks the client's listener, as with an in-process listener, the client gets that broker's
-  // inter-broker address.
+  // The other broker may not have the client's listener, for example if that listener is in-process. The client then
+  // gets the other broker's inter-broker address.
   const isShared = known?.endpoints.some((one) => one.name === listener) === true;
   if (!isShared) return peerAddress(broker, id) ?? local;
   const address = broker.metadata.endpoint(id, listener) ?? local;
@@ -31,8 +31,9 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Returns true if `other` runs on the same machine as this broker and no advertised address is configured. The client
- * is then given the host that it used to reach this broker, because it may be unable to resolve the machine's name.
+ * Returns true if `other` runs on the same machine as this broker and no advertised address is configured. In that case
+ * the client may be unable to resolve the machine's name. So the client is given the host through which it reached this
+ * broker.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

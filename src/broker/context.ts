@@ -53,16 +53,19 @@ export interface BrokerContext {
   readonly fetchSessions: FetchSessions;
   /** The open connections of clients and of other brokers. */
   readonly connections: () => readonly ServerConnection[];
-  /** True while the controller session is certainly valid, so this broker still leads its partitions. */
+  /**
+   * Returns true while this broker's session with the controller is certainly valid. The broker can then be sure that
+   * it still leads its partitions.
+   */
   readonly isInTouch: () => boolean;
   /**
-   * The configured advertised address of each listener. On a listener without one, clients get the address that they
-   * connected to. So containers and forwarded ports work without configuration.
+   * The configured advertised address of each listener. If a listener has no such address, its clients get the address
+   * that they connected to. This lets containers and forwarded ports work without configuration.
    */
   readonly advertised: ReadonlyMap<string, Address>;
   /**
-   * Validates changes to this broker's configs, as far as the checks must run on this machine. Returns an error
-   * message, or null if the changes are valid.
+   * Runs the checks of a broker config change that can only be done on this machine. Returns an error message, or null
+   * if the change is valid.
    */
   readonly checkConfigs: (settings: ReadonlyMap<string, string>) => Promise<string | null>;
 }

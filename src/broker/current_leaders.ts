@@ -1,6 +1,6 @@
 /**
- * Returns the current leader to clients that sent a request to the wrong broker, so that they need no metadata request
- * (KIP-951: Produce v10+, Fetch v16+).
+ * If a client sends a request to the wrong broker, the response names the current leader. This saves the client a
+ * metadata request (KIP-951: Produce v10+, Fetch v16+).
  */
 
 import type { NodeId, Uuid } from "../core/ids.ts";

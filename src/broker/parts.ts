@@ -34,8 +34,8 @@ export class Parts implements Required<Part> {
   }
 
   /**
-   * Creates a dispatcher that calls the handlers in `names` on every part. There may be several, because one event can
-   * imply others: a partition that is opened late also gets its role late.
+   * Creates a dispatcher that calls the handlers in `names` on every part. `names` is a list because one event can
+   * imply others. For example, a partition that is opened late also gets its role late.
    */
   #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
     return (partition) => {

@@ -10,7 +10,7 @@ export interface PeersParts {
   readonly connection: ClientConnectionOptions;
   /** The inter-broker address of a broker; null while it is unknown. */
   readonly address: (id: NodeId) => Address | null;
-  /** The epoch of a broker's registration, which changes with each process. */
+  /** Returns the epoch of a broker's registration. The epoch changes each time that broker restarts. */
   readonly epoch: (id: NodeId) => number;
 }
 
@@ -47,8 +47,9 @@ export class Peers {
   }
 
   /**
-   * Closes the connections to brokers that have restarted or changed their address. Such a connection may still look
-   * open, because a machine that loses power does not close it, but requests on it would get no response.
+   * Closes the connections to brokers that have restarted or changed their address. Requests on such a connection would
+   * get no response. The connection may still look open, because a machine that loses power does not close its
+   * connections.
    */
   onBrokers(ids: Iterable<NodeId>): void {
     const { address: addressOf, epoch: epochOf } = this.#parts;

@@ -1,4 +1,4 @@
-/** The tree of commands, and the search for a command by the words of a command line. */
+/** Defines the tree of commands, and finds the command that the words of a command line select. */
 
 import type { ManualPage } from "../manual/pages.ts";
 import type { Command } from "./command.ts";

@@ -1,4 +1,4 @@
-/** Prompts for confirmation before a command deletes things that the user has not named individually. */
+/** Asks for confirmation before a command deletes resources that the user did not list by name. */
 
 import { UsageError } from "../core/errors.ts";
 import { type CliContext, say } from "./context.ts";

@@ -1,4 +1,4 @@
-/** The environment of a command, injected so that tests run commands without a process. */
+/** The environment of a command. It is injected, so that tests can run commands without starting a process. */
 
 import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { Platform } from "../platform/platform.ts";

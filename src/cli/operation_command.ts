@@ -65,7 +65,7 @@ function parserOf(name: string, schema: Schema<unknown>, isArgument: boolean): P
   return isOptional(schema) ? optional(flag) : flag;
 }
 
-/** Prints the first list of the output as a table; an output without a list is one row. */
+/** Prints the first list in the output as a table. An output that has no list is printed as a single row. */
 async function printOutput(output: Row, context: CliContext): Promise<void> {
   if (context.isJson) return await printJson(context, output);
   const rows: readonly Row[] = Object.values(output).find(Array.isArray) ?? [output];

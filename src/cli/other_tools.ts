@@ -46,7 +46,7 @@ export function commandLike(word: string): string | null {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name]! : null;
 }
 
-/** Options of other tools whose values are positional arguments in Sluice. */
+/** Options of other tools that Sluice does not have. In Sluice, their values are given as positional arguments. */
 const BARE = new Set(["--topic", "--topics", "-t"]);
 
 /**
@@ -88,7 +88,10 @@ export function translated(words: readonly string[]): string[] | null {
   return isChanged ? [...found, ...keysInLines(lineForm)] : null;
 }
 
-/** The properties of Kafka's console tools that control whether a line includes the key, and its separator. */
+/**
+ * The properties of Kafka's console tools that control whether a line includes the key, and which separator follows the
+ * key.
+ */
 const CONSOLE = new Set(["parse.key", "print.key", "key.separator"]);
 
 function keysInLines(properties: ReadonlyMap<string, string>): string[] {

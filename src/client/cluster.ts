@@ -1,6 +1,6 @@
 /**
- * A client's view of a cluster: one connection to each broker that it uses, and the metadata of its topics, refreshed
- * when a broker reports that it is out of date.
+ * A client's view of a cluster. It holds one connection to each broker that the client uses, and the metadata of the
+ * client's topics. The metadata is refreshed when a broker's response shows that it is out of date.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -36,7 +36,7 @@ export interface ClusterOptions {
   readonly bootstrap: readonly Address[];
   /** The brokers that an earlier client knew; tried when no other broker responds. */
   readonly met?: MetBrokers | null;
-  /** The preferred broker for requests that any broker can handle, as long as it is in the metadata. */
+  /** The preferred broker for requests that any broker can handle. It is used only while the metadata lists it. */
   readonly nearestBrokerId?: number;
   readonly clientId: string;
   readonly softwareVersion: string;

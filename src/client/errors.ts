@@ -28,7 +28,7 @@ export class BrokerError extends Error {
    */
   constructor(action: string, code: number, detail?: string | null) {
     const info = errorInfo(code);
-    // Kafka begins some refusals with a dump of its Java objects.
+    // Removes the dump of Java objects with which Kafka begins some error messages.
     const reason = detail?.replace(/^Request Request\(.*\) needs /s, "the user needs ") || meaningOf(code);
     super(`${action}: ${reason === undefined ? info.name : `${reason} (${info.name})`}`);
     this.code = code;
@@ -51,7 +51,7 @@ export function mustSucceed(
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(action, errorCode, errorMessage);
 }
 
-/** The other side does not support an API in any common version, so a retry does not help. */
+/** Thrown when the two sides have no version of an API in common. A retry does not help. */
 export class NotServedError extends NetworkError {
   constructor(api: string, { host, port }: Address) {
     super("io", `${api} at ${host}:${port}: the server does not support this API`);

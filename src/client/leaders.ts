@@ -26,15 +26,15 @@ export interface LeaderAnswer<Result> {
 export interface LeaderCall<Place extends TopicPartition, Result> {
   /** The name of the action, for errors: "list offsets". */
   readonly action: string;
-  /** Sends one broker the request for its partitions. The results are in the order of `places`. */
+  /** Sends a request to one broker for the partitions that it leads. The results are in the order of `places`. */
   ask(brokerId: number, places: readonly Place[]): Promise<readonly (LeaderAnswer<Result> | undefined)[]>;
   /** How long to keep retrying, in milliseconds. */
   readonly timeoutMs?: number;
 }
 
 /**
- * Upper limit of the back-off between attempts, in milliseconds. With a longer back-off, the last attempt would come
- * well before `connectTimeoutMs` has passed.
+ * The maximum back-off between attempts, in milliseconds. A longer back-off would waste the last part of
+ * `connectTimeoutMs`, because the last attempt would come much earlier than the timeout.
  */
 const MAX_BACKOFF_MS = 500;
 
@@ -65,7 +65,10 @@ export async function askLeaders<Place extends TopicPartition, Result>(
   }
 }
 
-/** Sends each leader one request; returns a temporary error, or null when all results are there. */
+/**
+ * Sends one request to each leader. Returns null if all partitions have a result, and otherwise returns a temporary
+ * error.
+ */
 async function askOnce<Place extends TopicPartition, Result>(
   cluster: Cluster,
   places: readonly Place[],

@@ -1,5 +1,6 @@
 /**
- * Detects deleted topics. A broker may learn about a new topic late, so one response without the topic proves nothing.
+ * Detects deleted topics. A topic that is missing from one response may still exist, because a broker may learn about a
+ * new topic late.
  */
 
 import { ErrorCode } from "../protocol/error_codes.ts";

@@ -25,8 +25,8 @@ export class StickyPartitioner {
   }
 
   /**
-   * The partition for a record of `bytes` bytes. `usable` are the partitions that have a leader; when there are none,
-   * all `count` partitions are used.
+   * Returns the partition for a record that is `bytes` long. `usable` lists the partitions that have a leader. If that
+   * list is empty, all `count` partitions are used.
    */
   next(bytes: number, usable: readonly number[], count: number): number {
     if (this.#bytesLeft <= 0) {

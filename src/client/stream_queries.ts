@@ -26,13 +26,13 @@ export interface StoreQuery {
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   /**
-   * Selects only windows that start, or sessions that end, in this period. In a history query, `untilMs` is the point
-   * in time to query.
+   * `sinceMs` and `untilMs` define a period. A window is selected if it starts in this period, and a session is
+   * selected if it ends in this period. In a history query, `untilMs` is the point in time to query.
    */
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
   readonly limit: number;
-  /** Whether keys and values use the stores' own text format, which preserves their types, instead of JSON. */
+  /** Whether keys and values use the stores' own text format instead of JSON. That format preserves their types. */
   readonly isTyped?: boolean;
 }
 
@@ -70,8 +70,8 @@ export class QueryError extends Error {
 }
 
 /**
- * Sends and receives messages on an application's query topic, starting at its end. It needs its own client, because it
- * uses long polls.
+ * Sends and receives messages on an application's query topic. Reading starts at the end of the topic. The channel
+ * needs its own client, because it uses long polls.
  */
 export class QueryChannel {
   readonly #cluster: Cluster;
@@ -130,8 +130,9 @@ function* messagesIn(fetched: FetchedRecords, prefix: string): Generator<[string
 }
 
 /**
- * Queries the instances of an application for committed rows. Throws {@link QueryError}. A result is never partial, so
- * the call also throws if a task that may have rows does not respond within `timeoutMs`.
+ * Queries the instances of an application for committed rows. Throws {@link QueryError} on failure. The call never
+ * returns a partial result. So it also throws if any task that may have matching rows fails to respond within
+ * `timeoutMs`.
  */
 export async function queryStore(
   cluster: Cluster,

@@ -32,7 +32,10 @@ export type StaticSettings = ReadonlyMap<string, StaticSetting>;
 /** Dynamic settings by name, as the metadata log has them. */
 export type Overrides = ReadonlyMap<string, string>;
 
-/** Receives the names of changed broker configs, for the whole broker or for one of its listeners. */
+/**
+ * Receives the names of the broker configs that have changed. A change may apply to the whole broker, or to one of its
+ * network listeners.
+ */
 export type ConfigListener = (changed: readonly BrokerConfigName[], values: BrokerValues) => void;
 
 const none: Overrides = new Map();
@@ -122,8 +125,8 @@ export class BrokerConfig {
   }
 
   /**
-   * Sets whether the metadata lists only one node. Some defaults depend on this; taking it from the metadata gives all
-   * nodes the same defaults.
+   * Sets whether the metadata lists only one node. Some defaults depend on this flag. The flag comes from the metadata,
+   * so that all nodes have the same defaults.
    */
   setAlone(isAlone: boolean): void {
     if (this.#isAlone === isAlone) return;
@@ -143,7 +146,7 @@ export class BrokerConfig {
    */
   topic(overrides: Overrides = none): TopicConfig {
     if (overrides.size > 0) return resolveTopicConfig(this.#values, overrides);
-    // Topics without their own settings, which are most topics, share one cached config object.
+    // Most topics have no settings of their own. These topics share one cached config object.
     if (this.#plainTopic?.of !== this.#values) {
       this.#plainTopic = { of: this.#values, config: resolveTopicConfig(this.#values, none) };
     }
@@ -195,7 +198,10 @@ export class BrokerConfig {
   }
 }
 
-/** The names of the listener configs that differ between `one` and `other`, without their listener prefix. */
+/**
+ * Returns the names of the listener configs whose values differ between `one` and `other`. The names are returned
+ * without their listener prefix.
+ */
 function listenerConfigs(one: Overrides, other: Overrides): Set<string> {
   const all = [...one.keys(), ...other.keys()];
   return new Set(

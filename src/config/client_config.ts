@@ -75,7 +75,7 @@ export class ClientConfig {
 
   /**
    * Takes settings with Kafka's names; later settings override earlier ones. Throws {@link UsageError} for invalid
-   * values. Also throws for a misspelled name, because ignoring it could leave a connection unprotected.
+   * values. Also throws for a misspelled name, because an ignored setting could leave a connection unprotected.
    */
   constructor(settings: Iterable<readonly [string, string]>) {
     for (const [name, text] of settings) {

@@ -15,7 +15,10 @@ export type ConfigType =
   | "class"
   | "password";
 
-/** When a broker config can change: only at start, for one broker at a time, or for the whole cluster too (KIP-226). */
+/**
+ * How a broker config can be changed (KIP-226). "read-only" needs a restart. "per-broker" can be changed for one broker
+ * at a time. "cluster-wide" can also be changed for the whole cluster.
+ */
 export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
 
 /** The unit of a number; it decides which readable forms (`7d`, `10MiB`) are allowed besides plain numbers. */
@@ -39,7 +42,7 @@ export interface RowOptions {
   readonly max?: number;
   /** A number that is allowed outside of `min` and `max`, such as -1 for "unchanged". */
   readonly orElse?: number;
-  /** The texts allowed; for a list, the elements allowed. */
+  /** The allowed values. For a list, these are the allowed elements. */
   readonly choices?: readonly string[];
   /** Whether `choices` are case-insensitive. */
   readonly anyCase?: boolean;
@@ -51,11 +54,14 @@ export interface RowOptions {
   readonly unit?: Unit;
   /** Whether the config has an effect in Sluice. If not, its value is only stored and shown. */
   readonly acts?: true;
-  /** Kept out of DescribeConfigs and documentation unless it is set, as Kafka does with its internal configs. */
+  /**
+   * Hides the config from DescribeConfigs and from the documentation, unless the config is set. Kafka does the same
+   * with its internal configs.
+   */
   readonly internal?: true;
   /** Marks a config that Sluice has but Apache Kafka does not. */
   readonly own?: true;
-  /** The default on a node that forms a quorum alone, if it differs from the normal default. */
+  /** The default on a node that is the only member of its quorum. Omitted if the normal default applies. */
   readonly singleNode?: ConfigValue;
   /** How and why Sluice differs from Kafka here, in one sentence. */
   readonly differs?: string;
@@ -65,7 +71,7 @@ export interface RowOptions {
   readonly broker?: string;
 }
 
-/** One row of the table. `Value` is the type of the parsed value and exists for the compiler only. */
+/** One row of the table. `Value` is the type of the parsed value; it is used only for type checking. */
 export interface Definition<Value extends ConfigValue = ConfigValue> extends RowOptions {
   readonly type: ConfigType;
   /** The description of the config, in one sentence. */

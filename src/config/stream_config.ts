@@ -1,4 +1,7 @@
-/** The configs of Kafka Streams and of its producer and consumer that stream programs use. */
+/**
+ * The configs that stream programs use. They are a subset of the configs of Kafka Streams, including those of its
+ * producer and consumer.
+ */
 
 import { UsageError } from "../core/errors.ts";
 import { choice, type Definition, int, long, text, type ValueOf } from "./definition.ts";

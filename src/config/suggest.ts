@@ -1,9 +1,9 @@
 /** Finds the known name that is most similar to a misspelled one. */
 
 /**
- * Returns the edit distance between `a` and `b`, capped at `limit`: the number of letters to change, add, remove or
- * swap with a neighbour. It skips work that cannot give a result below the limit, so very different names are cheap to
- * compare.
+ * Returns the edit distance between `a` and `b`, but at most `limit`. The distance is the number of letters to change,
+ * add, remove or swap with a neighbour. The function skips work that cannot give a result below the limit, so very
+ * different names are cheap to compare.
  */
 export function editDistance(a: string, b: string, limit = Infinity): number {
   if (Math.abs(a.length - b.length) >= limit) return limit;
@@ -22,8 +22,8 @@ export function editDistance(a: string, b: string, limit = Infinity): number {
       row[j] = best;
       least = Math.min(least, best);
     }
-    // Gives up early once the whole row is above the limit. A row exactly at the limit is not enough, because a swap
-    // can still use the row before it.
+    // Gives up early once the whole row is above the limit. If the row is exactly at the limit, the search must
+    // continue, because a swap builds on the previous row and may still give a lower distance.
     if (least > limit) return limit;
     beforeLast = last;
     last = row;
@@ -32,8 +32,8 @@ export function editDistance(a: string, b: string, limit = Infinity): number {
 }
 
 /**
- * Returns the known name that is most similar to `name`, or null if none is within `maxDistance` edits. By default that
- * is a quarter of the name's length, and at least 2.
+ * Returns the known name that is most similar to `name`, or null if none is within `maxDistance` edits. The default for
+ * `maxDistance` is a quarter of the name's length, but at least 2.
  */
 export function nearest(
   name: string,

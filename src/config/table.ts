@@ -28,8 +28,8 @@ export type TopicConfig = { readonly [Name in TopicConfigName]: ValueOf<(typeof 
 export type Table = Readonly<Record<string, Definition>>;
 
 /**
- * Broker configs that express the same setting in other units or in another way: the first one that is set wins.
- * Kafka's DescribeConfigs lists them as synonyms.
+ * Groups of broker configs that express the same setting, for example in different units. In each group, the first
+ * config that is set wins. Kafka's DescribeConfigs lists them as synonyms.
  */
 export const sameMeaning: readonly (readonly BrokerConfigName[])[] = [
   ["log.retention.ms", "log.retention.minutes", "log.retention.hours"],

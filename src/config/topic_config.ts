@@ -43,8 +43,8 @@ export function resolveTopicConfig(
     const parsed = text === undefined ? undefined : parseValue(name, topicTable[name], text);
     values[name] = parsed?.ok ? parsed.value : brokerDefault(broker, name);
   }
-  // Disables remote storage for the topic if the broker has none configured. Local retention then equals the topic's
-  // retention.
+  // Disables remote storage for the topic if no remote storage is configured on the broker. Local retention then equals
+  // the topic's retention.
   if (broker["remote.storage.url"] === null) values["remote.storage.enable"] = false;
   // `internal.segment.bytes` overrides `segment.bytes`. Kafka's own tests use it to create segments below the minimum
   // size.

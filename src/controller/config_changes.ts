@@ -169,8 +169,8 @@ function resourceKind(image: MetadataImage, resource: RequestedResource): Resour
 
 /**
  * Validates the name of a broker config resource; the empty name means all brokers. Any other name must be the id of a
- * registered broker or controller. An unregistered node that still has configs is also accepted, so that an
- * administrator can remove them.
+ * registered broker or controller. The id of an unregistered node is also accepted if the node still has configs, so
+ * that an administrator can remove those configs.
  */
 function brokerProblem(image: MetadataImage, name: string): Refusal | null {
   if (name === "") return null;
@@ -201,8 +201,8 @@ function settingsProblem(
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();
-  // Uses the same error codes as Kafka. There, the broker validates broker configs before the controller sees them, and
-  // responds with INVALID_REQUEST.
+  // Uses the same error codes as Kafka. In Kafka, the broker validates broker configs before the controller sees them,
+  // and responds with INVALID_REQUEST.
   const isInvalidRequest = kind === "broker" || (kind === "client-metrics" && isInvalidSubscription(after));
   const errorCode = isInvalidRequest ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_CONFIG;
   if (complaint !== null) return refuse(errorCode, complaint);
@@ -229,7 +229,7 @@ function fixedListeners(
 }
 
 /**
- * Rejects a per-broker min.insync.replicas, and the removal of the cluster-wide value. With eligible leader replicas
+ * Rejects a per-broker min.insync.replicas. Also rejects removing the cluster-wide value. With eligible leader replicas
  * (KIP-966), all brokers must use the same value.
  */
 function minIsrProblem(
@@ -275,9 +275,9 @@ export function settingRecords(
 }
 
 /**
- * Returns the records needed to enable eligible leader replicas (KIP-966). They give all brokers the same
- * min.insync.replicas, because records could be lost if a broker committed with fewer replicas than the controller
- * assumes. They also clear eligible replicas left over from when the feature was last enabled.
+ * Returns the records needed to enable eligible leader replicas (KIP-966). The records give all brokers the same
+ * min.insync.replicas. Otherwise a broker could commit with fewer replicas than the controller assumes, and data could
+ * be lost. The records also clear any eligible replicas that remain from an earlier use of the feature.
  */
 export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   const { image } = view;
@@ -296,9 +296,9 @@ export function eligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 }
 
 /**
- * Returns the records needed to disable eligible leader replicas. For a partition without a leader, the eligible
- * replicas move into the ISR, where they would be without KIP-966. Kafka drops these replicas, so there such a
- * partition never gets a leader again.
+ * Returns the records needed to disable eligible leader replicas. If a partition has no leader, its eligible replicas
+ * move into the ISR. Without KIP-966, they would have stayed in the ISR. Kafka drops these replicas instead, so in
+ * Kafka such a partition never gets a leader again.
  */
 export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
   return view.changes(({ leader, isr, elr, lastKnownElr }, { id: topicId }, partitionId) => {
@@ -312,8 +312,8 @@ export function ineligibilityRecords(view: ClusterView): MetadataRecordDraft[] {
 
 /**
  * Clears the eligible leader replicas, because they depend on the old min.insync.replicas (KIP-966). A partition
- * without a leader keeps its eligible replicas: nothing is committed there, and no other replica could lead. Kafka
- * clears them in that case too (ClearElrRecord), and such a partition never gets a leader again.
+ * without a leader keeps its eligible replicas, because it commits nothing and no other replica could lead it. Kafka
+ * clears them in that case too (ClearElrRecord), so in Kafka such a partition never gets a leader again.
  */
 function forgetEligible(
   { image: { topics } }: ClusterView,

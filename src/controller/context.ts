@@ -127,7 +127,10 @@ export class ControllerContext {
     }
   }
 
-  /** Queues a plan that fences a broker and logs `message`, provided that `isDue` is still true when the plan runs. */
+  /**
+   * Queues a plan that fences a broker and logs `message`. The plan does nothing unless `isDue` is still true when the
+   * plan runs.
+   */
   async fence(
     id: NodeId,
     message: string,
@@ -143,8 +146,8 @@ export class ControllerContext {
   }
 
   /**
-   * Returns whether this controller is active. If it was just elected and is still catching up, waits for that first,
-   * which usually takes a few milliseconds.
+   * Returns whether this controller is active. If the controller was just elected and is still catching up, this method
+   * first waits until it has caught up. That usually takes a few milliseconds.
    */
   isActiveSoon(): boolean | Promise<boolean> {
     const { quorum, meta, platform } = this;

@@ -1,7 +1,7 @@
 /**
- * The controller of a node: decides about changes of the cluster, writes them to the metadata log through the quorum,
- * and responds after the commit. Only the active controller (the quorum's leader) decides. The others follow and are
- * ready to take over.
+ * The controller of a node. It decides on changes to the cluster, writes them to the metadata log through the quorum,
+ * and responds after the commit. Only the active controller (the quorum's leader) makes decisions. The other
+ * controllers follow it and are ready to take over.
  */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
@@ -81,7 +81,10 @@ export class Controller {
     this.#quorum.start();
   }
 
-  /** Hands over leadership if another controller can take it, within `timeoutMs`, and closes the log. */
+  /**
+   * Hands over leadership if another controller can take it, and then closes the log. The handover may take at most
+   * `timeoutMs`.
+   */
   async shutdown(timeoutMs = DEFAULT_SHUTDOWN_MS): Promise<void> {
     this.#isStopping = true;
     this.#registrar.close();
@@ -116,7 +119,10 @@ export class Controller {
     return this.#quorum;
   }
 
-  /** Sets the nodes that a majority of the other nodes currently report as unreachable. */
+  /**
+   * Stores the set of unreachable nodes. A node is in this set if a majority of the other nodes currently report it as
+   * unreachable.
+   */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     this.#vanished.setUnreachable(ids);
   }

@@ -15,8 +15,8 @@ export const NOT_OWNER: Refusal = refuse(
 );
 
 /**
- * Changes the expiry time of the token identified by `hmac`, capped at the token's maximum lifetime. `expiryOf` returns
- * the new time, null to remove the token now, or an error.
+ * Changes the expiry time of the token identified by `hmac`. The new time cannot exceed the token's maximum lifetime.
+ * `expiryOf` returns the new time or an error. It can also return null to remove the token now.
  */
 export async function changeExpiry(
   controller: ControllerContext,

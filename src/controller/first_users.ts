@@ -1,6 +1,7 @@
 /**
- * Creates the initial users of a new cluster from the configs. Without them nobody could log in to create other users.
- * The configs may remain set afterwards: later starts create no users, and only log a warning if the cluster has none.
+ * Creates the initial users of a new cluster from the configs. Without these users, nobody could log in to create other
+ * users. The configs may stay set afterwards, because later starts create no users. A later start only logs a warning
+ * if the cluster has no users.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";

@@ -36,6 +36,7 @@ export function errorOf(outcome: object | null): { errorCode: number; errorMessa
 }
 
 /**
- * The error when this node is not the active controller, or lost that role before the write was known to be committed.
+ * The error for a node that is not the active controller. It is also used if the node lost that role before it knew
+ * that the write was committed.
  */
 export const NOT_CONTROLLER: Refusal = refuse(ErrorCode.NOT_CONTROLLER, "This is not the active controller.");

@@ -10,8 +10,8 @@ import type { ControllerContext } from "./context.ts";
 type Report = Pick<BrokerHeartbeatRequest, "brokerId" | "storeTerms">;
 
 /**
- * Returns whether a heartbeat changes the metadata about remote storage: which brokers use it, or its terms. Always
- * false without remote storage.
+ * Returns whether a heartbeat changes the metadata about remote storage. That metadata lists the brokers that use the
+ * storage, and the storage terms. Always false without remote storage.
  */
 export function changesStoreUse(
   controller: ControllerContext,
@@ -24,8 +24,8 @@ export function changesStoreUse(
 
 /**
  * Returns the records that update the remote storage metadata after a heartbeat. Each active controller starts a new
- * storage term at the first heartbeat that it receives. So a broker is only unfenced in a term that no copy of the
- * cluster shares.
+ * storage term at the first heartbeat that it receives. This happens before any broker is unfenced. So an unfenced
+ * broker always works in a term that is unique to this cluster, and that no copy of the cluster has.
  */
 export function storeUseChanges(
   controller: ControllerContext,
@@ -46,8 +46,8 @@ export function storeUseChanges(
 function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
   const use = storeUseOf(image);
   const { terms } = use;
-  // Finds remote storage terms that the broker reports but the metadata lacks. This can happen after most controllers
-  // were lost, and the brokers' logs still depend on those terms.
+  // Finds remote storage terms that the broker reports but that are missing from the metadata. This can happen after
+  // most controllers were lost. The brokers' logs still depend on those terms.
   const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
     .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
   const hasStore = storeTerms !== null || terms.length > 0;

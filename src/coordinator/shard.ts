@@ -71,6 +71,8 @@ export interface ShardMarker {
 export interface ShardEffects<Record, Response> {
   readonly replies: readonly ShardReply<Response>[];
   readonly appends: readonly ShardAppend<Record>[];
-  /** When a "tick" is due on the monotonic clock, in milliseconds; Infinity when nothing is waiting. */
+  /**
+   * The time at which the next "tick" is due, in milliseconds on the monotonic clock; Infinity if nothing is waiting.
+   */
   readonly nextDeadlineMs: number;
 }

@@ -1,6 +1,7 @@
 /**
- * Assertions for invariants. They stay on in production: a broken invariant is a bug in Sluice, and continuing would
- * put data at risk. Errors that the outside world can cause are values (Kafka error codes), never assertions.
+ * Assertions for invariants. They stay enabled in production, because a broken invariant is a bug in Sluice, and
+ * continuing would put data at risk. Assertions are never used for errors with an outside cause. Those errors are
+ * returned as Kafka error codes.
  */
 
 /** A broken invariant: always a bug of ours, never the fault of a client or of the disk. */
@@ -32,7 +33,7 @@ export function present<T>(value: T | null | undefined, what: string): T {
   return value;
 }
 
-/** Marks a branch that the types say cannot be reached. */
+/** Marks a branch that is unreachable according to the types. */
 export function unreachable(value: never, what: string): never {
   throw new InvariantError(`${what}: unexpected ${JSON.stringify(value)}`);
 }

@@ -1,4 +1,7 @@
-/** The rules for the dead-letter topic of a share group (KIP-1191), which brokers apply and tools explain. */
+/**
+ * The rules for the dead-letter topic of a share group (KIP-1191). Brokers apply these rules, and tools explain them to
+ * users.
+ */
 
 export const DeadLetterConfig = {
   /** Of a group. */
@@ -18,7 +21,10 @@ interface DeadLetterSettings {
   readonly enabled: string | undefined;
 }
 
-/** Why brokers refuse to write dead letters to `topic`; null if they accept the topic or create it. */
+/**
+ * Returns the reason why brokers refuse to write dead letters to `topic`. Returns null if brokers accept the topic or
+ * will create it.
+ */
 export function deadLetterTopicProblem(
   topic: string,
   { prefix, createsTopics, enabled }: DeadLetterSettings,

@@ -2,8 +2,8 @@
 
 export const debugging = {
   /**
-   * Whether to overwrite a request's buffer as soon as it may be reused, so that code that still reads it fails at
-   * once. `SLUICE_DEBUG=requests` enables this in a broker process.
+   * Whether to overwrite a request's buffer as soon as the buffer may be reused. Any code that still reads the buffer
+   * then fails at once. `SLUICE_DEBUG=requests` enables this in a broker process.
    */
   overwritesRequests: false,
 };

@@ -7,7 +7,7 @@ import { assert } from "./assert.ts";
 
 const TWO_POW_32 = 4294967296;
 
-/** Draws numbers that depend on the seed alone. It has the shape of the platform's `Random`. */
+/** Generates numbers that depend only on the seed. The class has the same interface as the platform's `Random`. */
 export class Prng {
   #a: number;
   #b: number;

@@ -1,7 +1,7 @@
 /**
  * Terms identify the history of a cluster that uses remote storage. Each active controller begins a new term, and the
- * metadata lists them. A cluster restored from a copy begins different terms than the original, so the two can be told
- * apart.
+ * metadata lists all terms. If a cluster is restored from a copy, its new terms differ from those of the original
+ * cluster. This distinguishes the two clusters.
  *
  * A term is 12 hexadecimal digits: a 5-digit sequence number and 7 random digits.
  */
@@ -18,7 +18,7 @@ export const MAX_TERMS = 1_000;
 
 const NUMBER_DIGITS = 5;
 const MAX_NUMBER = 16 ** NUMBER_DIGITS - 1;
-/** The suffix, instead of random digits, of a term in which the cluster was rebuilt from remote storage. */
+/** Marks a term in which the cluster was rebuilt from remote storage. This suffix replaces the term's random digits. */
 const RECOVERY = "0000000";
 
 export function isTerm(text: string): boolean {

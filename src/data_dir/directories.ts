@@ -73,7 +73,8 @@ function problemOf(disk: Disk, path: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // A lock held by another process is not a disk failure. Startup fails later, when it tries to take the lock.
+    // A lock held by another process is not a disk failure. Startup still fails later, when this node tries to take the
+    // lock.
     return error.code === "locked" ? null : error.message;
   }
 }
@@ -84,15 +85,15 @@ export function hasLogs(disk: Disk, directory: string): boolean {
 }
 
 /**
- * The advice for a log directory that is unexpectedly empty. Its disk may just be unmounted, and data written there
- * would be hidden once the disk is mounted.
+ * The advice for a log directory that is unexpectedly empty. The disk may just be unmounted. In that case, mounting the
+ * disk would hide any data written to the directory before.
  */
 const HINT =
   `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
 
 /**
  * Returns the ids of the log directories by path, to be stored for the next start. The metadata directory is omitted,
- * because the list is stored there.
+ * because that directory holds the stored list itself.
  */
 export function directoriesToNote(
   { logs, metadata }: NodeDirectories,
@@ -143,9 +144,9 @@ export async function openMetas(
 }
 
 /**
- * Checks that the metadata log is in the configured directory, because without it a node would treat its own topics as
- * unknown. Throws {@link UsageError} if it is in another log directory. Logs an error if it is missing although
- * partitions exist.
+ * Checks that the metadata log is in the configured directory. Without that log, a node would treat its own topics as
+ * unknown. Throws {@link UsageError} if the metadata log is in another log directory. Logs an error if partitions exist
+ * but the metadata log is missing.
  */
 export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Disk, logger: Logger): void {
   if (disk.exists(`${metadata}/${METADATA_LOG}`)) return;

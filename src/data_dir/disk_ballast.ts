@@ -1,6 +1,6 @@
 /**
  * A ballast file that reserves disk space for the metadata log and for restarts. Other programs may fill the disk
- * completely, and a node that cannot write its metadata log would keep running with stale metadata.
+ * completely. The node could then not write its metadata log, and would keep running with stale metadata.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -17,7 +17,7 @@ const LOOK_INTERVAL_MS = 500;
  */
 const PART_OF_RESERVE = 1 / 16;
 const PART_OF_DISK = 1 / 50;
-/** The ballast file is refilled only while the free space exceeds this multiple of its target size. */
+/** The ballast file is refilled only if the free space is more than this factor times the file's target size. */
 const FREE_SPACE_FACTOR = 4;
 const PIECE_BYTES = 1024 * 1024;
 

@@ -1,7 +1,8 @@
 /**
- * State for the next start that Kafka's files do not hold. It is stored in `sluice.properties` next to the metadata
- * log. Without it, a node would restart on a port that its peers do not know. Also, a node that crashed after joining a
- * cluster but before learning its voters would create a new cluster.
+ * State that a node needs at its next start and that is not in Kafka's files. It is stored in `sluice.properties` next
+ * to the metadata log. Without this state, a node would restart on a port that its peers do not know. A node could also
+ * crash after it has joined a cluster but before it has learned the voters. Without this state, that node would create
+ * a new cluster.
  */
 
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
@@ -23,8 +24,8 @@ export interface NodeNotes {
   /** The controller addresses of the cluster that this node joined; empty if it created the cluster. */
   readonly controllers: readonly Address[];
   /**
-   * The ids of the log directories other than the metadata directory, by path. Used to detect a lost disk when one of
-   * them is later found empty.
+   * The ids of all log directories except the metadata directory, by path. If one of these directories is later found
+   * empty, the node detects a lost disk.
    */
   readonly logDirs?: ReadonlyMap<string, Uuid>;
   /** A backup of the content of `meta.properties`, in case that file is deleted. */

@@ -1,7 +1,7 @@
 /**
  * Makes a controller the only voter of its cluster when the majority is permanently lost. Raft cannot detect a
- * permanent loss, so the operator declares that the other voters will not come back. This module writes the records
- * that a leader would have sent to the last survivor: a new epoch, and a voter set with only this controller.
+ * permanent loss, so the operator declares that the other voters will not come back. This module writes a new epoch,
+ * and a voter set with only this controller. A leader would have sent the same records to the last surviving voter.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -57,7 +57,7 @@ export async function readRemains(machine: Machine, directory: string, logger: L
     }
     return {
       meta,
-      // The endpoints can be empty here, because the controller records its own once it is the leader.
+      // The endpoints can be empty here, because the controller records its endpoints when it becomes the leader.
       own: seat ?? { ...key, endpoints: [], ...SUPPORTED_KRAFT_VERSIONS },
       isVoter: seat !== undefined,
       others: voters.filter((voter) => voter !== seat),
@@ -78,8 +78,8 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
-    // Removes the file that records the committed offset. This accepts the loss of any committed records that this log
-    // lacks.
+    // Removes the file that records the committed offset. If committed records are missing from this log, their loss is
+    // thereby accepted.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;

@@ -1,7 +1,7 @@
 /**
  * Restores `meta.properties`, which holds the node id and cluster id of a directory. Users often delete this file,
- * because that is common advice for Kafka's cluster id mismatch error. With a new identity, the node would match
- * neither its cluster nor its own data.
+ * because that is the common advice when Kafka reports a cluster id mismatch. Without the file the node would get a new
+ * identity, which matches neither its cluster nor its own data.
  */
 
 import { UsageError } from "../core/errors.ts";

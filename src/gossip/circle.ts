@@ -24,8 +24,8 @@ export class Circle {
   effects: GossipEffect[] = [];
   #lastNumber = 0;
   /**
-   * Lifeguard's local health score. If a node's pings get no response, or the node is suspected, the node itself may be
-   * slow. It then uses longer timeouts for the other nodes.
+   * Lifeguard's local health score. This node may itself be slow if its pings get no response, or if other nodes
+   * suspect it. This node then uses longer timeouts for the other nodes.
    */
   #slowness = 0;
 

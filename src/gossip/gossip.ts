@@ -3,13 +3,13 @@
  * additions (Dadgar, Phillips, Currey 2017) for nodes that are slow themselves. It is a pure step function: an event
  * and the time go in, effects come out.
  *
- * Each node pings one other node at a time, round-robin, so its cost does not grow with the cluster. A node that does
- * not respond is also pinged through other nodes. If that fails too, the node is suspected, and all nodes are notified.
- * Only the suspected node can refute the suspicion, with a higher incarnation number. It is declared dead if it does
- * not, and enough other nodes cannot reach it either. It stays dead until it comes back.
+ * Each node pings one other node at a time, round-robin, so the cost per node does not grow with the cluster. A node
+ * that does not respond is also pinged through other nodes. If that fails too, the node is suspected, and all nodes are
+ * notified. Only the suspected node can refute the suspicion, with a higher incarnation number. The node is declared
+ * dead if it sends no refutation and enough other nodes also fail to reach it. It stays dead until it comes back.
  *
- * Membership comes from the metadata log, and gossip makes no decisions about records. Its only effect is that dead
- * nodes are detected sooner.
+ * Membership comes from the metadata log, and gossip makes no decisions about records. The only effect of gossip is
+ * that dead nodes are detected sooner.
  */
 
 import { assert } from "../core/assert.ts";
@@ -24,7 +24,7 @@ import type { GossipConfig, GossipEffects, GossipEvent, Standing } from "./types
  * If a step runs at least this many milliseconds after its deadline, this node assumes that its own process was paused.
  */
 const MAX_STEP_DELAY_MS = 30;
-/** While this many pings are in flight, this node ignores requests to ping on behalf of other nodes. */
+/** The limit on pings in flight. At this limit, this node ignores requests to ping on behalf of other nodes. */
 const MAX_PROBES = 64;
 
 export class Gossip {
@@ -69,8 +69,8 @@ export class Gossip {
   }
 
   /**
-   * Extends all timeouts by the length of a pause of this process, because it could not receive responses during the
-   * pause.
+   * Called after this process was paused. Extends all timeouts by the length of the pause, because no responses could
+   * be received during it.
    */
   #forgive(lateMs: number): void {
     if (lateMs < MAX_STEP_DELAY_MS) return;
@@ -111,8 +111,8 @@ export class Gossip {
     let deadlineMs = circle.nextPingMs;
     for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
-    // Never returns a past time, which the next step would mistake for a process pause. A deadline can move into the
-    // past when one node's death lowers the number of witnesses needed for another.
+    // Never returns a time in the past, because the next step would mistake it for a process pause. A deadline can move
+    // into the past when a node dies: fewer witnesses may then be needed to declare another node dead.
     return Math.max(circle.nowMs, deadlineMs);
   }
 }

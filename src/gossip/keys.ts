@@ -9,7 +9,7 @@ export const KEY_BYTES = 32;
 const MAX_KEYS = 3;
 /** How long a key is used. */
 const LIFETIME_MS = 24 * 3_600_000;
-/** How long a new key is distributed before the leader signs with it. */
+/** The time for distributing a new key. The leader signs with the key only after this time. */
 const DISTRIBUTION_MS = 60_000;
 
 export class GossipKeys {

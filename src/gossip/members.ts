@@ -22,7 +22,10 @@ export interface Member {
   readonly witnesses: Set<NodeId>;
 }
 
-/** Declaring a node dead never requires more than this many witnesses (nodes that failed to reach it). */
+/**
+ * The maximum number of witnesses needed to declare a node dead. A witness is another node that failed to reach that
+ * node.
+ */
 const MAX_WITNESSES_NEEDED = 3;
 
 export class Members {
@@ -94,9 +97,9 @@ export class Members {
   }
 
   /**
-   * Returns how many nodes must fail to reach `target` before it is declared dead: a majority of the others, but at
-   * most three. Suspected nodes still count towards the total, so a node that is itself cut off cannot reach this
-   * number.
+   * Returns how many nodes must fail to reach `target` before it is declared dead. This is a majority of the other
+   * nodes, but at most three. Suspected nodes are included when the majority is computed. So a node that is itself cut
+   * off cannot collect enough witnesses.
    */
   witnessesNeeded(target: NodeId): number {
     let others = 1;

@@ -21,8 +21,8 @@ const HELPER_TIMEOUT_FACTOR = 1.5;
  */
 const MAX_PINGED_SUSPECTS = 4;
 /**
- * While this many pings are in flight, first pings to new members are delayed. Otherwise all responses of a large
- * cluster would arrive at once.
+ * The limit on pings in flight. At this limit, first pings to new members are delayed. Otherwise all responses of a
+ * large cluster would arrive at once.
  */
 const MAX_FIRST_PINGS = 16;
 
@@ -59,8 +59,8 @@ function isPinged(circle: Circle, id: NodeId): boolean {
 }
 
 /**
- * Pings new members at once, outside the round-robin order. A member's silence counts as a failure only after it has
- * responded once, and it could freeze right after starting.
+ * Pings new members at once, outside the round-robin order. A member's silence counts as a failure only after its first
+ * response. Without an early ping, a member that freezes right after its start would not be detected.
  */
 export function greet(circle: Circle): void {
   for (const member of circle.members) {
@@ -85,8 +85,8 @@ export function pursue(circle: Circle): void {
   for (const [number, probe] of circle.probes) {
     if (circle.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
-      // Reports the timeout to the node that requested the ping. That node has reached the target before, so the
-      // silence counts even if this node never has.
+      // Reports the timeout to the node that requested the ping. The requester has reached the target before. So the
+      // silence counts as a failure, even if this node has never reached the target.
       circle.probes.delete(number);
       circle.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
@@ -119,8 +119,8 @@ function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): vo
 }
 
 /**
- * Keeps pinging suspected nodes, if this node has failed to reach them or is one of the nodes that act on failure
- * reports.
+ * Keeps pinging suspected nodes that this node has failed to reach. If this node acts on failure reports, it also pings
+ * the other suspected nodes.
  */
 export function pingSuspects(circle: Circle): void {
   const { config: { localId }, deciders } = circle;

@@ -1,13 +1,13 @@
 /**
- * The membership updates that a node spreads. They are piggybacked on messages that are sent anyway, and the least
- * often sent updates go first (SWIM section 4.1).
+ * The membership updates that a node spreads. They are attached to messages that are sent anyway. The updates that were
+ * sent least often go first (SWIM section 4.1).
  */
 
 import type { NodeId } from "../core/ids.ts";
 import { MAX_NEWS } from "./messages.ts";
 import type { News } from "./types.ts";
 
-/** Each update is sent this many times, multiplied by about log2 of the cluster size. */
+/** The number of times that each update is sent is this factor times about log2 of the cluster size. */
 const REPEATS_FACTOR = 3;
 
 interface Rumour {

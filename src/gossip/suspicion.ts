@@ -75,7 +75,10 @@ function defend(circle: Circle, { standing, incarnation }: News): void {
   circle.tellDeciders(id);
 }
 
-/** The time at which a suspected node counts as dead unless it responds; Infinity while there are too few witnesses. */
+/**
+ * Returns the time at which a suspected node will be declared dead if it does not respond. Returns Infinity while there
+ * are too few witnesses.
+ */
 export function deathMs(circle: Circle, member: Member): number {
   if (member.standing !== "suspect" || member.witnesses.size < circle.members.witnessesNeeded(member.id)) {
     return Infinity;

@@ -10,19 +10,19 @@ export type Standing = "alive" | "suspect" | "dead";
 export interface News {
   readonly id: NodeId;
   /**
-   * A node increases its own incarnation when it is suspected; no other node can. This is the only way to refute a
-   * suspicion.
+   * The node's incarnation number. Only the node itself increases it, and it does so when it is suspected. This is the
+   * only way to refute a suspicion.
    */
   readonly incarnation: number;
   readonly standing: Standing;
-  /** The nodes whose pings a suspected node did not answer; empty otherwise. */
+  /** The nodes that pinged the suspected node and got no answer. Empty if the node is not suspected. */
   readonly witnesses: readonly NodeId[];
 }
 
 /** The gossip settings of one node. All times are in milliseconds. */
 export interface GossipConfig {
   readonly localId: NodeId;
-  /** The initial incarnation number. It must be higher than any that this node used before its restart. */
+  /** The initial incarnation number. It must be higher than every number that this node used before its restart. */
   readonly incarnation: number;
   /** How often a node pings another one. */
   readonly pingIntervalMs: number;
@@ -33,7 +33,10 @@ export interface GossipConfig {
   readonly random: (bound: number) => number;
 }
 
-/** With these times a node that pauses for 300 ms still responds in time, even with lost or late datagrams. */
+/**
+ * The default times. They allow a node to pause for 300 ms and still respond in time, even if datagrams are lost or
+ * late.
+ */
 export const DEFAULT_TIMES = { pingIntervalMs: 200, pingTimeoutMs: 80, suspicionMs: 400 } as const;
 
 export type GossipEvent =

@@ -1,4 +1,6 @@
-/** The dependencies of the HTTP server. The node provides them; nothing here imports brokers or controllers. */
+/**
+ * The dependencies of the HTTP server. The node provides them, so the HTTP code imports no broker or controller code.
+ */
 
 import type { Cluster } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -20,7 +22,7 @@ export interface NodeFacts {
   readonly clusterId: string;
   readonly version: string;
   readonly roles: readonly ("broker" | "controller")[];
-  /** When the process began to serve, in Unix milliseconds. */
+  /** The time at which the process began to serve, in Unix milliseconds. */
   readonly startedMs: number;
 }
 

@@ -4,8 +4,8 @@
 export type DemoAction = "fence" | "unfence" | "stop" | "start" | "restart" | "kill" | "isolate" | "heal";
 
 /**
- * A node of the demo cluster, as seen by the code that starts and stops it. This state is accurate even when the
- * cluster itself has not noticed a change.
+ * A node of the demo cluster, as the code that starts and stops the nodes sees it. This state is accurate even before
+ * the cluster itself has noticed a change.
  */
 export interface DemoNode {
   readonly id: number;

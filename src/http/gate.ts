@@ -1,6 +1,6 @@
 /**
- * The checks that every request passes before routing: limits on its headers, its body, and the number of concurrent
- * requests. The routes are loaded by the first request that passes.
+ * The checks that every request must pass before routing. They limit the headers, the body, and the number of
+ * concurrent requests. The routes are loaded when the first request passes these checks.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -70,8 +70,8 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       new Request(request.url, { headers: request.headers }),
       sentBy,
     );
-    // Cancels the body of the GET response, because HEAD does not send it and an open stream would keep its concurrency
-    // slot.
+    // Cancels the body of the GET response, because a HEAD response has no body. A stream that stayed open would keep
+    // its concurrency slot.
     await body?.cancel();
     return new Response(null, { status, headers });
   };

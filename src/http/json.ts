@@ -21,8 +21,8 @@ export const CHUNK_BYTES = 65_536;
 const PART_BYTES = 49_152;
 
 /**
- * A string that is kept as bytes and converted to JSON only while the client reads it. Its JSON can be six times as
- * large as the bytes.
+ * A string that is kept as bytes. It is converted to JSON only while the client reads the response, because the JSON
+ * can be six times as large as the bytes.
  */
 export class LongString {
   readonly bytes: Uint8Array;

@@ -32,16 +32,16 @@ export function httpAddress(config: BrokerConfig): Address | null {
 }
 
 /**
- * Returns whether all listeners use port 0 and `http.listen` is not set. HTTP then also takes a free port, so that 8080
- * stays available for other programs, such as the one under test.
+ * Returns true if all listeners use port 0 and `http.listen` is not set. HTTP then also takes a free port. This leaves
+ * port 8080 for other programs, such as a program that is being tested against this broker.
  */
 function asksForFreePorts(config: BrokerConfig): boolean {
   return !config.statics.has("http.listen") && config.get("listeners").every((one) => /:0$/.test(one));
 }
 
 /**
- * Starts the HTTP listener. If the address is the default and its port is in use, any free port is used instead. A
- * second broker on a machine must not fail because of an HTTP listener that nobody configured.
+ * Starts the HTTP listener. If the default address is used and its port is taken, any free port is used instead.
+ * Otherwise a second broker on the same machine would fail because of an HTTP listener that nobody configured.
  */
 export async function listenHttp(
   http: Http,

@@ -1,7 +1,7 @@
 /**
  * Limits the resources of HTTP requests. One limit is the number of request bodies that are being received. The other
- * is the memory for large bodies and for large responses that clients have not read (`http.max.queued.bytes`). Small
- * bodies and responses are never rejected.
+ * limit is on memory (`http.max.queued.bytes`). It covers large request bodies, and large responses that clients have
+ * not read yet. Small bodies and responses are never rejected.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -11,9 +11,7 @@ import { Problem } from "./rest/problem.ts";
 
 /** Bodies and responses below this size in bytes are not limited. */
 export const FREE_BYTES = 65_536;
-/**
- * If a client reads nothing for this many milliseconds while other requests need the memory, its response is aborted.
- */
+/** A response is aborted if its client reads nothing for this many milliseconds and other requests need the memory. */
 const STALLED_MS = 5_000;
 
 /** The memory reserved for one request body or response. */
@@ -21,7 +19,10 @@ interface Holding {
   bytes: number;
   /** The time of the last progress, in monotonic milliseconds. */
   movedMs: number;
-  /** Aborts a response that the client does not read. Null for a request body, which has its own timeout. */
+  /**
+   * Aborts a response that the client does not read. It is null for a request body, because request bodies have their
+   * own timeout.
+   */
   readonly giveUp: (() => void) | null;
 }
 
@@ -146,8 +147,8 @@ export class HttpLoad {
   }
 
   /**
-   * Throws a {@link Problem} when there is no memory for another large body or response. Another one is allowed as long
-   * as the memory already in use is below the limit.
+   * Throws a {@link Problem} if the memory in use has reached the limit. Below the limit, one more large body or
+   * response is always allowed.
    */
   checkMemory(): void {
     if (this.#bytes < this.#maxBytes) return;

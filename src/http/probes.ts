@@ -1,6 +1,6 @@
 /**
- * Serves health and metrics without loading the other routes. Monitors request them every few seconds from the start.
- * This way a node that serves nothing else over HTTP never loads REST and the dashboard.
+ * Serves health and metrics without loading the other routes. Monitors request these two every few seconds, as soon as
+ * a node starts. A node that gets no other HTTP requests never loads REST and the dashboard.
  */
 
 import { Hono } from "hono";

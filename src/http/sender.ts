@@ -1,4 +1,7 @@
-/** Types that let a handler check permissions of a request's sender, in addition to those that its route declares. */
+/**
+ * Types that let a handler check further permissions of a request's sender, beyond the permissions that the route
+ * declares.
+ */
 
 import type { Caller } from "../admin/operation.ts";
 import type { HttpRequestInfo } from "../platform/http.ts";
@@ -7,7 +10,7 @@ export { anybody } from "../admin/operation.ts";
 
 /** The caller of an HTTP request. `demand` throws a `Problem` with status 403. */
 export interface Sender extends Caller {
-  /** Throws a `Problem` when the sender may only ask for dry runs. */
+  /** Throws a `Problem` if the sender is limited to dry runs. */
   demandChange?(): void;
 }
 

@@ -1,13 +1,16 @@
-/** Where a follower must truncate its log when it diverges from the leader's (KIP-101, KIP-279, KIP-595). */
+/**
+ * Finds the offset at which a follower must truncate its log after it has diverged from the leader's log (KIP-101,
+ * KIP-279, KIP-595).
+ */
 
 import type { EpochEnd, KnownEpochs } from "./files/leader_epoch_cache.ts";
 
 /**
  * Returns the offset to which a follower must truncate its log.
  *
- * `leader` is the leader's largest epoch at or below the follower's last epoch, with that epoch's end offset on the
- * leader. If the follower does not have that epoch, it keeps only its records of older epochs and fetches again from
- * there.
+ * `leader` holds an epoch and its end offset on the leader. This is the leader's largest epoch that does not exceed the
+ * follower's last epoch. The follower may not have that epoch. In that case it keeps only its records of older epochs,
+ * and fetches again from their end.
  */
 export function cutOffset(
   leader: EpochEnd,

@@ -19,7 +19,7 @@ export interface LogConfig {
   readonly maxMessageBytes: number;
   /** `max.decompressed.message.bytes`: the largest record of a compressed batch. */
   readonly maxDecompressedMessageBytes: number;
-  /** `max.decompressed.batch.bytes`: the most that a batch may take decompressed. */
+  /** `max.decompressed.batch.bytes`: the maximum size of a batch after decompression. */
   readonly maxDecompressedBatchBytes: number;
   /**
    * `flush.messages`: the log is synced after this many records. If it is 1, acknowledgements wait for the sync
@@ -38,7 +38,7 @@ export interface LogConfig {
   readonly cleanupDelete: boolean;
   /** `cleanup.policy` contains compact: records must have keys. */
   readonly cleanupCompact: boolean;
-  /** `min.cleanable.dirty.ratio`: the dirty part of the log, from 0 to 1, above which it is compacted. */
+  /** `min.cleanable.dirty.ratio`: the log is compacted when its dirty fraction exceeds this value, from 0 to 1. */
   readonly minCleanableDirtyRatio: number;
   /** `min.compaction.lag.ms`. */
   readonly minCompactionLagMs: number;
@@ -69,7 +69,7 @@ export interface LogConfig {
   readonly fileDeleteDelayMs: number;
 }
 
-/** When segments are copied to remote storage, and how long they stay there. */
+/** The settings that decide when segments are copied to remote storage, and how long they stay there. */
 export interface TierConfig {
   /** `retention.ms`: -1 keeps records for ever. */
   readonly retentionMs: number;

@@ -8,7 +8,10 @@ import { SegmentPool } from "./segments/segment_pool.ts";
 
 /** An event for the operator's log. `message` is one line. */
 export type LogEvent =
-  /** A log's batches were checked when it was opened after an unclean stop; it was truncated if `cutBytes` is not 0. */
+  /**
+   * A log was opened after an unclean stop, and its batches were checked. If `cutBytes` is not 0, the log was
+   * truncated.
+   */
   | {
     readonly kind: "recovered";
     readonly log: string;
@@ -19,8 +22,8 @@ export type LogEvent =
     readonly message: string;
   }
   /**
-   * The number of logs that still need a check after an unclean stop, while the other logs are already in use. 0 when
-   * all are checked.
+   * Reports how many logs still need a check after an unclean stop. The other logs are already in use. The number is 0
+   * when all logs are checked.
    */
   | {
     readonly kind: "unchecked";
@@ -43,7 +46,10 @@ export type LogEvent =
   }
   /** A log is not compacted because it is damaged or the disk has no space. */
   | { readonly kind: "uncleanable"; readonly log: string; readonly message: string }
-  /** A log was moved to another data directory, but its old files are still there, or two logs have the same name. */
+  /**
+   * Reports one of two cases. Either a log was moved to another data directory and its old files still exist, or two
+   * logs have the same name.
+   */
   | { readonly kind: "moved"; readonly log: string; readonly message: string }
   /** The wall clock jumped ahead by `byMs`, or the node did not run for that long. */
   | { readonly kind: "clock"; readonly log: ""; readonly byMs: number; readonly message: string }

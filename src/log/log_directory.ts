@@ -48,7 +48,10 @@ const kinds = Object.keys(checkpoints) as CheckpointKind[];
 
 /** The name of this work in metrics. */
 const CHECKPOINTS = "log: checkpoint files";
-/** How often the removal of the running marker is tried. A disk that has just failed may fail again. */
+/**
+ * The number of attempts to remove the running marker. Several are needed, because a disk that has just failed may fail
+ * again.
+ */
 const REMOVAL_ATTEMPTS = 5;
 
 export class LogDirectory {
@@ -63,8 +66,8 @@ export class LogDirectory {
    */
   readonly unopened = new Map<string, SavedOffsets>();
   /**
-   * Logs that are listed in the checkpoint files but whose directories are missing, with no sign that they were deleted
-   * on purpose.
+   * The logs that are listed in the checkpoint files but have no directory. A log is not included if there is a sign
+   * that it was deleted on purpose.
    */
   readonly vanished = new Map<string, SavedOffsets>();
   /** Whether the high watermark checkpoint refers to records that were lost in a power cut. */
@@ -78,7 +81,10 @@ export class LogDirectory {
   readonly #writes = new Map(kinds.map((kind) => [kind, new SharedRuns(() => this.#writeCheckpoint(kind))]));
   /** The names of all logs that may have an entry in a checkpoint file on disk. */
   readonly #named = new Set<string>();
-  /** New logs that reuse the name of an earlier log, whose entries may still be in the checkpoint files. */
+  /**
+   * The new logs that reuse the name of an earlier log. The checkpoint files may still have entries of that earlier
+   * log.
+   */
   readonly #namesakes = new Set<PartitionLog>();
   readonly #endings = new SharedRuns(() => this.#endNamesakes());
 
@@ -195,8 +201,8 @@ export class LogDirectory {
 
   /**
    * Prepares the directory of a new log. The checkpoint files may still have entries of an earlier log with the same
-   * name. In that case this writes a marker, so that the next start ignores those entries, and returns true. Throws
-   * DiskError.
+   * name. In that case, this method writes a marker and returns true. The marker makes the next start ignore those
+   * entries. Throws DiskError.
    */
   beginNamesake(name: string): boolean {
     if (!this.#named.has(name)) return false;
@@ -241,8 +247,8 @@ export class LogDirectory {
     const epoch = Number(/"brokerEpoch"\s*:\s*(\d{1,15})\b/.exec(content)?.[1] ?? -1);
     if (epoch >= 0) this.#handOver(epoch);
     this.#disk.remove(path);
-    // Syncs the removal of the marker. If the marker reappeared after a crash, the next start would skip recovery of
-    // later appends.
+    // Syncs the removal of the marker. Otherwise the marker could reappear after a crash. The next start would then
+    // skip recovery, although records were appended later.
     await this.#disk.syncDirectory(this.path);
     return epoch;
   }
@@ -260,8 +266,8 @@ export class LogDirectory {
   }
 
   /**
-   * Writes the running marker with the current broker epoch, which the next process reads if this one is killed. The
-   * file is not synced, because it is ignored after a reboot. Throws DiskError.
+   * Writes the running marker with the current broker epoch. If this process is killed, the next process reads the
+   * marker. The file is not synced, because it is ignored after a reboot. Throws DiskError.
    */
   writeRunningMarker(brokerEpoch: number): void {
     const { bootId } = this.#disk;
@@ -278,8 +284,8 @@ export class LogDirectory {
   }
 
   /**
-   * Copies the epoch from the clean-shutdown marker to the running marker. If this process is killed before it gets its
-   * own epoch, the next start still knows that the data of the previous epoch is complete.
+   * Copies the epoch from the clean-shutdown marker to the running marker. This process may be killed before it gets
+   * its own epoch. The next start then still knows that the data of the previous epoch is complete.
    */
   #handOver(epoch: number): void {
     try {

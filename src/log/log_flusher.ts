@@ -1,7 +1,7 @@
 /**
- * Syncs a log to disk. Concurrent callers share one sync. Indexes, producer snapshots and the leader epoch checkpoint
- * only speed up recovery, so callers do not wait for them. They are synced afterwards, and then the recovery point
- * advances.
+ * Syncs a log to disk. Concurrent callers share one sync. Callers do not wait for the indexes, the producer snapshots
+ * or the leader epoch checkpoint, because these files only speed up recovery. These files are synced afterwards, and
+ * then the recovery point advances.
  */
 
 import { DiskError } from "../platform/disk.ts";
@@ -108,7 +108,7 @@ export class LogFlusher {
     return promise;
   }
 
-  /** Whether the auxiliary files of a closed segment are not written yet. */
+  /** True if a closed segment still has auxiliary files that are not written. */
   get isBehind(): boolean {
     return this.#sealed.length > 0;
   }
@@ -119,8 +119,8 @@ export class LogFlusher {
   }
 
   /**
-   * Called after the log was truncated to `endOffset`. Lowers the flushed offsets, and resolves waits for higher
-   * offsets with false.
+   * Called after the log was truncated to `endOffset`. Lowers the flushed offsets. Callers that wait for a higher
+   * offset get the result false.
    */
   onTruncated(endOffset: number): void {
     this.#generation++;
@@ -144,9 +144,9 @@ export class LogFlusher {
   }
 
   /**
-   * Stops flushing because the log is closed or offline, and resolves all waits with false. The recovery point no
-   * longer advances, because auxiliary files may be unsaved. The next recovery rebuilds their content, such as aborted
-   * transactions, from the batches.
+   * Stops flushing, because the log is closed or offline. All waiting callers get the result false. The recovery point
+   * no longer advances, because auxiliary files may be unsaved. The next recovery rebuilds these files from the
+   * batches, including the list of aborted transactions.
    */
   stop(): void {
     this.#isStopped = true;
@@ -202,8 +202,8 @@ export class LogFlusher {
       if (!(error instanceof DiskError)) throw error;
       // Ignores errors about files that were removed during this flush. The next flush does not include those files.
       if (isAboutRemoved(error)) return;
-      // Retries only if that is safe: after a temporary error following a successful sync, or if a file could not be
-      // opened. A sync that failed may have dropped records, so it takes the log offline.
+      // Retries only in two safe cases: a temporary error came after a successful sync, or a file could not be opened.
+      // If the sync itself failed, it may have dropped records, so the log goes offline.
       if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
@@ -238,8 +238,8 @@ export class LogFlusher {
   }
 
   /**
-   * Returns the not yet saved producer snapshot of the closed segment that ends at `endOffset`, or null if there is
-   * none.
+   * Returns the producer snapshot of the closed segment that ends at `endOffset`, if that snapshot is not saved yet.
+   * Otherwise returns null.
    */
   unsavedSnapshot(endOffset: number): Uint8Array | null {
     return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot ?? null;

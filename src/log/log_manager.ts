@@ -37,7 +37,10 @@ export interface LogManagerOptions extends LogContextOptions, StartupOptions, Up
   readonly isCordoned?: (directory: string) => boolean;
 }
 
-/** Node-wide settings for when retention runs and how much it removes, beyond the topics' configurations. */
+/**
+ * Node-wide retention settings, in addition to the topics' configurations. They decide when retention runs and how much
+ * it removes.
+ */
 export interface RetentionSettings {
   /** `log.retention.check.interval.ms`; five minutes by default. */
   readonly checkIntervalMs?: number;
@@ -51,15 +54,15 @@ export interface RetentionSettings {
 }
 
 /**
- * The interval of the check of the disk percentage limits. It is short, because a disk can fill up within
+ * How often the disk percentage limits are checked. The interval is short, because a disk can fill up within one
  * `log.retention.check.interval.ms`.
  */
 const SHARE_INTERVAL_MS = 5000;
 /** How often the scrubber checks for segments that are due for verification, in milliseconds. */
 const SCRUB_CHECK_INTERVAL_MS = 1000;
 /**
- * The maximum number of preferred directories that are remembered. The limit is needed because their partitions may
- * never be created.
+ * The maximum number of remembered directory preferences. The limit is needed because a preference may be for a
+ * partition that is never created.
  */
 const MAX_PREFERRED = 100_000;
 
@@ -134,8 +137,8 @@ export class LogManager {
   }
 
   /**
-   * The epoch of the previous broker process, if all data that it wrote is still present; otherwise -1. The data is
-   * present after a clean shutdown (KIP-966), or after a kill without a reboot of the machine.
+   * The epoch of the previous broker process; -1 if some data of that process may be lost. No data is lost after a
+   * clean shutdown (KIP-966), or after a kill without a reboot of the machine.
    */
   get previousBrokerEpoch(): number {
     return this.#startup.previousBrokerEpoch;
@@ -143,7 +146,7 @@ export class LogManager {
 
   /**
    * Saves the current broker epoch in each directory, so that {@link previousBrokerEpoch} is known after a kill. Skips
-   * directories whose logs still need recovery, because the next process must not treat them as complete.
+   * directories whose logs still need recovery, because the next process must not treat those logs as complete.
    */
   noteBrokerEpoch(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
@@ -164,8 +167,8 @@ export class LogManager {
         directory.writeRunningMarker(brokerEpoch);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
-        // Only reports the error. The sole effect of a missing marker is that the next process cannot prove that it has
-        // all data.
+        // Only reports the error. A missing marker has just one effect: the next process cannot prove that its data is
+        // complete.
         this.context.report({ kind: "offline", log: error.path, message: error.message });
       }
     }
@@ -205,9 +208,9 @@ export class LogManager {
   }
 
   /**
-   * Returns the log of a partition, and creates it if it is missing. Throws DiskError. The topic id is written in the
-   * background, also for an existing log that lost its id in a crash. Without the id, the log could be mistaken for the
-   * log of a later topic with the same name.
+   * Returns the log of a partition, and creates the log if it is missing. Throws DiskError. The topic id is written in
+   * the background. This is also done for an existing log that lost its id in a crash. Without the id, the log could be
+   * mistaken for the log of a later topic with the same name.
    */
   getOrCreate(topic: string, partition: number, options: { topicId: Uuid; config: LogConfig }): PartitionLog {
     const existing = this.get(topic, partition);
@@ -236,8 +239,8 @@ export class LogManager {
       isRepairable: true,
     });
     this.#logs.adopt(log, directory, disk);
-    // A log created during startup may be a replacement for lost records: its earlier directory may have been removed
-    // before any checkpoint listed it. So its end offset is not trusted.
+    // The end offset of a log that is created during startup is not trusted. The partition may have had records in a
+    // directory that was removed before any checkpoint listed it.
     log.integrity.isEndProven = this.#hasStarted;
     if (vanished !== undefined) {
       for (const each of this.directories) each.vanished.delete(name);
@@ -272,15 +275,15 @@ export class LogManager {
   }
 
   /**
-   * Called once all replicas that the node had at startup have a log. Forgets the remaining checkpoint entries without
-   * a directory, because they belong to no replica.
+   * Called when every replica that the node had at startup has a log. Any checkpoint entry that still has no directory
+   * belongs to no replica, so it is dropped.
    */
   onStarted(): void {
     this.#hasStarted = true;
     for (const { vanished } of this.directories) vanished.clear();
   }
 
-  /** Whether a log is offline although its data directory works, so that it can be opened again. */
+  /** Returns true if a log is offline but its data directory still works. Such a log can be opened again. */
   mayReopen(log: PartitionLog): boolean {
     return log.offline !== null && this.named(log.name) === log &&
       !this.#logs.failed.has(this.#logs.directoryOf(log));
@@ -303,8 +306,8 @@ export class LogManager {
   }
 
   /**
-   * Deletes a partition's log. Its directory is renamed at once, so that the partition can be created again, and is
-   * removed after `file.delete.delay.ms`. Does nothing if there is no such log. Throws DiskError.
+   * Deletes a partition's log. The directory is renamed at once, so that the partition can be created again. The
+   * renamed directory is removed after `file.delete.delay.ms`. Does nothing if there is no such log. Throws DiskError.
    */
   delete(topic: string, partition: number): void {
     if (this.unchecked.delete(partitionDirectoryName(topic, partition))) return;
@@ -315,8 +318,8 @@ export class LogManager {
   }
 
   /**
-   * Renames the directory of a partition that the cluster does not know to a `-stray` name, which startup never opens.
-   * Returns the new path, or null if there is no such log. Throws DiskError.
+   * Gives a partition's directory a `-stray` name, so that startup never opens it. Used for partitions that the cluster
+   * does not know. Returns the new path, or null if there is no such log. Throws DiskError.
    */
   setAside(topic: string, partition: number): string | null {
     const log = this.get(topic, partition);
@@ -366,8 +369,8 @@ export class LogManager {
   }
 
   /**
-   * Closes all logs so that the next start has nothing to recover, and writes the clean-shutdown marker in each
-   * directory whose logs could all be closed.
+   * Closes all logs, so that the next start has nothing to recover. A directory gets the clean-shutdown marker if all
+   * its logs were closed successfully.
    */
   async close(options: ShutdownOptions = {}): Promise<void> {
     if (this.#scheduler.stopped) return;

@@ -41,7 +41,7 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
   readonly config: LogConfig;
   readonly recoveryPoint: number;
   /**
-   * True if the directory or its files may have been created without a directory sync, so that a crash could lose them.
+   * True if a crash could lose the directory or its files, because they may have been created without a directory sync.
    */
   readonly namesMayBeLost: boolean;
   /**
@@ -64,7 +64,7 @@ export interface LogHooks {
   readonly onCut: () => Promise<void>;
   /** Called when a disk error hits this log. */
   readonly onFailed: (error: DiskError) => void;
-  /** Called when the log goes offline, because of its own failure or that of another log on its disk. */
+  /** Called when the log goes offline. The cause may be a failure of this log or of another log on the same disk. */
   readonly onOffline: () => void;
   /** Called when damage is found. */
   readonly onDamaged: () => void;

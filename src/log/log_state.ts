@@ -12,7 +12,7 @@ export class LogState {
   firstDirtyOffset: number;
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   truncations = 0;
-  /** False once the log was appended to or truncated since its auxiliary files were written. */
+  /** Whether the auxiliary files are up to date. It becomes false when the log is appended to or truncated. */
   clean: boolean;
   #highWatermark: number;
   readonly #producers: ProducerState;

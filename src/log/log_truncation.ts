@@ -105,7 +105,10 @@ export class LogTruncation {
     }
   }
 
-  /** Truncates the log before the batch that contains `offset`, or before the next batch. Throws DiskError. */
+  /**
+   * Truncates the log at the start of the batch that contains `offset`. If no batch contains `offset`, truncates at the
+   * start of the next batch. Throws DiskError.
+   */
   *#cutBefore(offset: number): Steps<void> {
     const log = this.#log;
     const { segments } = this.#parts;
@@ -121,8 +124,8 @@ export class LogTruncation {
       return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
-    // If the truncation removes the batch that contains the log start offset, restarts the log empty at that offset.
-    // This prevents the reuse of lower offsets.
+    // If the truncation removes the batch that contains the log start offset, the log is emptied and restarts at the
+    // log start offset. This prevents the reuse of lower offsets.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
     // Checks whether damaged records lie below the truncation offset. Those records still belong to the log, so its
     // expected end stays at `offset`.
@@ -131,7 +134,7 @@ export class LogTruncation {
     segment.sealed = false;
     segment.useIndexes(indexes);
     yield this.#begin(endOffset, { expectedEnd: lacksRecords ? offset : 0 });
-    // Segments are removed from the last to the first, so that the rest never has a gap.
+    // Segments are removed from the last to the first, so that the remaining segments never have a gap.
     const gone = segments.list.slice(segments.indexOf(offset) + 1);
     segments.remove(gone.toReversed(), log.config.fileDeleteDelayMs);
     // The removal of later segments must be durable before this one is truncated, or a crash could leave a gap
@@ -159,8 +162,8 @@ export class LogTruncation {
     if (producers.length > 0) {
       yield log.context.disk.writeFileAtomic(offsetPath(log.directory, offset, SNAPSHOT_SUFFIX), producers);
     }
-    // Saves the new log start offset before removing segments. After a crash in the middle, recovery then restarts the
-    // log at the same offset.
+    // Saves the new log start offset before removing segments. If a crash interrupts the removal, recovery then
+    // restarts the log at the same offset.
     yield this.#begin(Math.min(offset, segments.first.baseOffset), { logStartOffset: offset });
     segments.remove(segments.list.toReversed(), log.config.fileDeleteDelayMs);
     const snapshots = snapshotsIn(log.context, log.directory);
@@ -173,8 +176,8 @@ export class LogTruncation {
   }
 
   /**
-   * Drops all in-memory state from `endOffset` on, sets the log start offset if one is given, and saves the
-   * checkpoints. Resolves when recovery after a crash would produce the truncated log.
+   * Drops all in-memory state at or after `endOffset`. Then sets the log start offset if one is given, and saves the
+   * checkpoints. Once the promise has resolved, recovery after a crash would produce the truncated log.
    */
   async #begin(
     endOffset: number,
@@ -198,7 +201,10 @@ export class LogTruncation {
     await this.#log.saveInventory();
   }
 
-  /** Durably ends the log at `endOffset`. A crash must not bring back the old records next to their replacements. */
+  /**
+   * Makes `endOffset` the durable end of the log. After a crash, the truncated records must not reappear next to the
+   * new records that replace them.
+   */
   *#endAt(endOffset: number): Steps<void> {
     const { state, segments, producers, epochs } = this.#parts;
     state.logEndOffset = endOffset;
@@ -239,8 +245,8 @@ function* findCut(
       return true;
     },
   });
-  // If the scan began at an index entry, at least its first batch must lie below `offset`. Otherwise the header of that
-  // batch is damaged.
+  // If the scan began at an index entry, the first scanned batch must lie below `offset`. If it does not, the header of
+  // that batch is damaged.
   const isSound = result.fault === null && (nextOffset !== null || from === 0);
   return isSound ? { position: result.end, nextOffset } : null;
 }

@@ -53,13 +53,14 @@ export class PartitionLog {
   readonly context: LogContext;
   readonly directory: string;
   /**
-   * Whether the log keeps an inventory, and marks damaged ranges for a repair. False for the metadata log, which Raft
-   * manages: recovery truncates that log at the first damage.
+   * Whether the log keeps an inventory and marks damaged ranges for a repair. It is false for the metadata log, which
+   * Raft manages. Recovery truncates the metadata log at the first damage instead.
    */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
   /**
-   * Whether reads skip a batch with wrong offsets even if that leaves records missing. Set when no repair will follow.
+   * Whether reads skip a batch with wrong offsets, even if readers then miss some records. It is set when the log will
+   * not be repaired.
    */
   readsPastGaps = false;
   /**
@@ -68,8 +69,8 @@ export class PartitionLog {
    */
   copiedTo = 0;
   /**
-   * If set, retention calls this function instead of {@link expireTo}. Before it deletes local segments, it checks that
-   * remote storage still has them.
+   * If set, retention calls this function instead of {@link expireTo}. The function checks that remote storage still
+   * has the segments before it deletes the local copies.
    */
   giveUpCopied: ((offset: number) => void) | null = null;
   /** An additional size limit for segments. It applies if it is lower than `segment.bytes`. */
@@ -126,7 +127,7 @@ export class PartitionLog {
   get tail(): RecentRecords {
     return this.#parts.tail;
   }
-  /** Null until {@link saveTopicId}, for a log that was created before Kafka had topic ids (KIP-516). */
+  /** The topic id. A log from before Kafka had topic ids (KIP-516) returns null until {@link saveTopicId} is called. */
   get topicId(): Uuid | null {
     return this.#topicId;
   }
@@ -146,7 +147,7 @@ export class PartitionLog {
   get truncations(): number {
     return this.#state.truncations;
   }
-  /** False once the log was appended to or truncated since its auxiliary files were written. */
+  /** Whether the auxiliary files are up to date. It becomes false when the log is appended to or truncated. */
   get clean(): boolean {
     return this.#state.clean;
   }
@@ -205,7 +206,7 @@ export class PartitionLog {
   get flushedOffset(): number {
     return this.#parts.flusher.flushedOffset;
   }
-  /** True when an append may be acknowledged only after {@link flushedTo}. */
+  /** True if an append must not be acknowledged until {@link flushedTo} has resolved. */
   get mustFlushForAck(): boolean {
     return this.#config.flushMessages === 1;
   }
@@ -216,7 +217,10 @@ export class PartitionLog {
   set highWatermark(offset: number) {
     this.#state.highWatermark = offset;
   }
-  /** Where a read_committed reader must stop: the first offset of an undecided transaction, or the high watermark. */
+  /**
+   * The offset at which a read_committed reader must stop. This is the first offset of an undecided transaction, or the
+   * high watermark.
+   */
   get lastStableOffset(): number {
     return this.#state.lastStableOffset;
   }
@@ -231,7 +235,7 @@ export class PartitionLog {
     options: VerificationOptions = {},
   ): VerificationGuard | null {
     const { producers } = this.#parts;
-    // An open transaction needs no verification. This applies to every batch of a transaction except the first.
+    // An open transaction needs no verification. So only the first batch of a transaction is verified.
     if (producers.hasOngoingTxn(producerId, producerEpoch)) return null;
     const nowMs = this.context.clock.wallMs();
     return producers.startVerification(producerId, producerEpoch, { ...options, nowMs });
@@ -246,9 +250,9 @@ export class PartitionLog {
   }
 
   /**
-   * Appends batches that a leader has written, with their offsets and epochs unchanged. Batches that the log already
-   * holds are rejected as "unexpected-offset", not skipped. All batches of one fetch go into one segment here, even if
-   * they span several segments on the leader.
+   * Appends batches that a leader has written, with their offsets and epochs unchanged. If the log already holds a
+   * batch, the append is rejected as "unexpected-offset"; the batch is not skipped. All batches of one fetch go into
+   * one segment, even if they span several segments on the leader.
    */
   appendAsFollower(records: Uint8Array): AppendResult {
     return this.#appender.appendAsFollower(records);
@@ -277,7 +281,10 @@ export class PartitionLog {
     return offsetForTimestamp(this, timestampMs);
   }
 
-  /** The first of the records with the largest timestamp; null when no record has one. */
+  /**
+   * Finds the record with the largest timestamp. If several records have that timestamp, returns the first. Returns
+   * null if no record has a timestamp.
+   */
   offsetOfMaxTimestamp(): Promise<TimestampSearch> {
     return offsetOfMaxTimestamp(this);
   }
@@ -316,7 +323,10 @@ export class PartitionLog {
     this.reportDamage(what);
   }
 
-  /** Records that the log once had records up to `offset`. Does nothing if the log still reaches that offset. */
+  /**
+   * Notes that the log is known to have reached `offset` in the past. Does nothing if the log still reaches that
+   * offset.
+   */
   expectEnd(offset: number): void {
     if (offset <= this.logEndOffset) return;
     this.integrity.expectedEnd = Math.max(this.integrity.expectedEnd, offset);
@@ -324,7 +334,7 @@ export class PartitionLog {
     this.reportDamage(`its end is missing, at least ${rangeText({ from: this.logEndOffset, to: offset })}`);
   }
 
-  /** Reports damage recorded in {@link integrity} to the operator and the log's owner. */
+  /** Notifies the operator and the log's owner of the damage that is recorded in {@link integrity}. */
   reportDamage(what: string): void {
     this.#damage = what;
     this.context.report({ kind: "damaged", log: this.name, message: `log ${this.name} is damaged: ${what}` });
@@ -427,7 +437,8 @@ export class PartitionLog {
   }
 
   /**
-   * Makes this log, a complete copy of `log`, its replacement. Takes over all state that is not stored in the batches.
+   * Makes this log the replacement of `log`. This log must be a complete copy of `log`. Takes over all state that is
+   * not stored in the batches.
    */
   succeed(log: PartitionLog): void {
     assert(this.logEndOffset === log.logEndOffset, "a log succeeds another when it has everything");
@@ -458,8 +469,8 @@ export class PartitionLog {
   }
 
   /**
-   * Truncates the log at `offset`, or before the batch that contains it. Resolves when the truncation is durable, so
-   * that a crash cannot bring back the removed records or their metadata.
+   * Truncates the log at `offset`. If `offset` is inside a batch, that whole batch is removed. Resolves when the
+   * truncation is durable, so that a crash cannot bring back the removed records or their metadata.
    */
   truncateTo(offset: number): Promise<void> {
     return this.#truncation.truncateTo(offset);
@@ -503,7 +514,7 @@ export class PartitionLog {
       if (offset > this.active.baseOffset) this.roll();
     } catch (error) {
       refuseFailure(this, error);
-      // The roll failed. Removes only the earlier segments, which frees space for a new segment.
+      // The roll failed. So only the segments before the active one are removed. This frees space for a new segment.
       end = this.active.baseOffset;
     }
     this.raiseLogStartOffset(end, { deleteDelayMs });
@@ -534,8 +545,8 @@ export class PartitionLog {
 
   /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
-    // Yields before the first removal, because the step runner measures time only after the first yield. Removing just
-    // a few segments can use up a whole time slice.
+    // Yields before the first removal, because the step runner starts to measure time only at the first yield. The
+    // removals must be measured, because just a few of them can use up a whole time slice.
     yield;
     try {
       for (const _ of this.#parts.segments.removeBefore(() => this.logStartOffset, deleteDelayMs)) {

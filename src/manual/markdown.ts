@@ -74,7 +74,10 @@ function blockAt(lines: readonly string[], start: number): Found {
   return { block: { kind: "paragraph", text: spansOf(part.join(" ")) }, end };
 }
 
-/** Splits the lines of a list into items. An item's further lines are indented as far as its first word. */
+/**
+ * Splits the lines of a list into items. The continuation lines of an item are indented to line up with the item's
+ * first word.
+ */
 function itemsOf(lines: readonly string[]): Block[][] {
   const items: string[][] = [];
   let indent = 0;

@@ -13,8 +13,8 @@ export interface ManualPage {
 }
 
 /**
- * All pages of the manual. The pages for developers come first, then those for operators in the order in which they are
- * needed.
+ * All pages of the manual. The pages for developers come first. The pages for operators follow, in the order in which
+ * an operator needs them.
  */
 export const manualPages: readonly ManualPage[] = [
   {

@@ -3,13 +3,16 @@
 import type { NodeId, Uuid } from "../core/ids.ts";
 import type { ConfigResource, TopicImage } from "./image.ts";
 
-/** How one topic changed. `before` is null for a new topic and `after` for a deleted one. */
+/** The change of one topic. For a new topic, `before` is null. For a deleted topic, `after` is null. */
 export interface TopicChange {
   readonly id: Uuid;
   readonly name: string;
   readonly before: TopicImage | null;
   readonly after: TopicImage | null;
-  /** The indexes of partitions that are new or differ, ascending; all of them for a new or deleted topic. */
+  /**
+   * The indexes of the new or changed partitions, in ascending order. For a new or deleted topic, all partitions are
+   * listed.
+   */
   readonly partitions: readonly number[];
 }
 

@@ -7,7 +7,7 @@ import type {
 } from "../protocol/messages/50_describe_user_scram_credentials.ts";
 import type { MetadataImage } from "./image.ts";
 
-/** Describes the SCRAM credentials of the requested users, or of all users if the request names none. */
+/** Describes the SCRAM credentials of the requested users. If the request lists no users, describes all users. */
 export function describeScram(
   { scramCredentials }: MetadataImage,
   { users }: DescribeUserScramCredentialsRequest,

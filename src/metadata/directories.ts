@@ -20,8 +20,8 @@ export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean
 }
 
 /**
- * Returns true if `directory` is in `logDirs`, or if that cannot be known. It is unknown if the directory is unassigned
- * or migrating, or if an old broker reports no `logDirs`.
+ * Returns true if `directory` is in `logDirs`. Also returns true if the answer is unknown. That is the case if the
+ * directory is unassigned or migrating, or if an old broker reports no `logDirs`.
  */
 export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false;
@@ -39,7 +39,7 @@ export function directoryFor(broker: BrokerImage | undefined): Uuid {
   return usable.length === 0 ? MIGRATING_DIRECTORY : UNASSIGNED_DIRECTORY;
 }
 
-/** Whether a broker takes no new replicas: all its directories are cordoned (KIP-1066). */
+/** Returns whether all directories of a broker are cordoned (KIP-1066). Such a broker takes no new replicas. */
 export function isCordoned({ logDirs, cordonedLogDirs }: BrokerImage): boolean {
   return logDirs.length > 0 && logDirs.every((id) => cordonedLogDirs.includes(id));
 }

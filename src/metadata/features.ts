@@ -1,6 +1,7 @@
 /**
- * The features of Kafka 4.4 and the levels this program can work at (KIP-584). A feature's finalized level is in the
- * metadata log; `metadata.version` decides which record versions are written there.
+ * The features of Kafka 4.4, and the feature levels that Sluice supports (KIP-584). The metadata log holds the
+ * finalized level of each feature. The feature `metadata.version` decides which record versions are written to that
+ * log.
  */
 
 export interface FeatureRange {
@@ -42,7 +43,7 @@ export const MetadataVersion = {
   V4_3_IV0: 30,
   /** Ranges of addresses (CIDR) as the host of an ACL. */
   V4_4_IV1: 32,
-  /** KIP-1312: controllers can be unregistered; the latest of Kafka 4.4. */
+  /** KIP-1312: controllers can be unregistered. This is the latest level of Kafka 4.4. */
   V4_4_IV2: 33,
 } as const;
 

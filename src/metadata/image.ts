@@ -13,7 +13,10 @@ import type {
   UserScramCredentialRecord,
 } from "./records.ts";
 
-/** Where a broker or controller listens. `securityProtocol` is Kafka's id: 0 PLAINTEXT, 1 SSL, 2 and 3 with SASL. */
+/**
+ * An address on which a broker or controller listens. `securityProtocol` is Kafka's id: 0 is PLAINTEXT and 1 is SSL; 2
+ * and 3 are the same with SASL.
+ */
 export interface EndpointImage {
   readonly name: string;
   readonly host: string;
@@ -39,14 +42,15 @@ export interface BrokerImage {
   /** Directories that get no new replicas (KIP-1066). */
   readonly cordonedLogDirs: readonly Uuid[];
   /**
-   * Directories whose disk is nearly full. Their replicas are leaders or ISR members only if no other replica is
-   * available.
+   * The directories whose disk is nearly full. A replica in such a directory is a leader or ISR member only if no other
+   * replica is available.
    */
   readonly fullLogDirs: readonly Uuid[];
   /**
-   * The broker epoch of an earlier process whose records the current process has proved to hold completely. It is kept
-   * because the current process may exit before it learns its own epoch; the next process then presents this earlier
-   * epoch again. -1 if there is none, and after the broker is unfenced.
+   * The broker epoch of an earlier process. The current process has proved that it holds all records of that earlier
+   * process. The epoch is kept because the current process may exit before it learns its own epoch. The next process
+   * then presents the earlier epoch again. The value is -1 if there is no such epoch, and is reset to -1 when the
+   * broker is unfenced.
    */
   readonly inheritedEpoch: number;
   /**
@@ -63,7 +67,10 @@ export interface ControllerImage {
   readonly features: ReadonlyMap<string, FeatureRange>;
 }
 
-/** 0: the leader's log is complete. 1: after an unclean election, it may lack acknowledged records (KIP-704). */
+/**
+ * 0 means that the leader's log is complete. 1 means that the log may lack acknowledged records, because the leader
+ * came from an unclean election (KIP-704).
+ */
 export type LeaderRecoveryState = 0 | 1;
 
 export interface PartitionImage {
@@ -74,7 +81,10 @@ export interface PartitionImage {
   readonly isr: readonly NodeId[];
   readonly removingReplicas: readonly NodeId[];
   readonly addingReplicas: readonly NodeId[];
-  /** Eligible leader replicas: no longer in sync, but with all records up to the high watermark (KIP-966). */
+  /**
+   * The eligible leader replicas (KIP-966). They are no longer in sync, but they have all records up to the high
+   * watermark.
+   */
   readonly elr: readonly NodeId[];
   /** The last known leader, recorded when no replica is eligible to lead (KIP-966). */
   readonly lastKnownElr: readonly NodeId[];
@@ -138,7 +148,10 @@ export function quotaKey(entity: ClientQuotaImage["entity"]): string {
   return JSON.stringify(entity.map((part) => [part.entityType, part.entityName]));
 }
 
-/** The key of a credential in {@link MetadataImage.scramCredentials}: a user may have one of each mechanism. */
+/**
+ * Returns the key of a credential in {@link MetadataImage.scramCredentials}. A user may have one credential per
+ * mechanism.
+ */
 export function scramKey(user: string, mechanism: number): string {
   return `${mechanism}:${user}`;
 }
@@ -190,7 +203,7 @@ export function emptyImage(clusterId: string): MetadataImage {
   };
 }
 
-/** The finalized metadata.version; the oldest supported one before any is finalized. */
+/** Returns the finalized metadata.version. If none is finalized yet, returns the oldest supported version. */
 export function metadataVersionOf(image: MetadataImage): number {
   return image.features.get(METADATA_VERSION) ?? MetadataVersion.V3_3_IV3;
 }

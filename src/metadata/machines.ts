@@ -1,4 +1,4 @@
-/** Which brokers share a machine, and how many replicas internal topics can have. */
+/** Determines which brokers share a machine, and how many replicas an internal topic can have. */
 
 import type { BrokerImage, EndpointImage } from "./image.ts";
 
@@ -23,8 +23,8 @@ export interface Neighbourhood {
 
 /**
  * Returns the highest replication factor that an internal topic can have on `brokers`. Normally this is the number of
- * brokers. If a machine runs one broker per core, it is the number of machines, because the brokers of one machine fail
- * together.
+ * brokers. If a machine runs one broker per core, the limit is the number of machines, because the brokers of one
+ * machine fail together.
  */
 export function replicaPlaces(brokers: readonly BrokerImage[], configs: Neighbourhood): number {
   if (configs["broker.cores"] === "1") return brokers.length;

@@ -1,4 +1,4 @@
-/** The types of metadata records (KIP-631), and in which version each is written. */
+/** The types of metadata records (KIP-631), and the version in which each type is written. */
 
 import { assert } from "../core/assert.ts";
 import { ByteReader } from "../core/bytes/bytes.ts";
@@ -93,14 +93,17 @@ export function decodeMetadataRecord(value: Uint8Array | null): MetadataRecord {
   return { type: type.name, data } as MetadataRecord;
 }
 
-/** Replaces the byte fields of `data` with copies. They are views of a reused buffer, and the image keeps them. */
+/**
+ * Replaces the byte fields of `data` with copies. The original fields are views of a buffer that will be reused, but
+ * the image keeps the values.
+ */
 function copyBytes(data: Record<string, unknown>): void {
   for (const [name, value] of Object.entries(data)) {
     if (value instanceof Uint8Array) data[name] = value.slice();
   }
 }
 
-/** Returns the record in the form that a replay of the log will decode. */
+/** Returns the record as it will look after it is written to the log and decoded again. */
 export function normalizeMetadataRecord(draft: MetadataRecordDraft, metadataVersion: number): MetadataRecord {
   const record = decodeMetadataRecord(encodeMetadataRecord(draft, metadataVersion));
   assert(record.type === draft.type, "a metadata record decodes as what it was encoded from");

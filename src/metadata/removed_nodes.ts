@@ -1,7 +1,7 @@
 /**
- * Nodes that an operator has permanently removed from the cluster. Such a node may be restarted by a reboot or by its
- * service, but it must not rejoin without an explicit request. The metadata log stores the removal as a config of the
- * node, because Kafka keeps unknown configs.
+ * Tracks the nodes that an operator has permanently removed from the cluster. A reboot or a service manager may restart
+ * such a node, but the node must not rejoin without an explicit request. The metadata log stores the removal as a
+ * config of the node, because Kafka preserves configs that it does not know.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";

@@ -1,6 +1,6 @@
 /**
- * The metadata about a cluster's remote storage. It is stored as configs of a broker id that cannot exist. Kafka keeps
- * and ignores such configs, and no request can change them.
+ * The metadata about a cluster's remote storage. It is stored as the configs of a dummy broker, whose id no real broker
+ * can have. Kafka keeps and ignores such configs, and no request can change them.
  */
 
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";

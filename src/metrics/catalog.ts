@@ -1,7 +1,7 @@
 /**
  * The table of all metrics. Each row has the Prometheus name, a description, Kafka's JMX name, and the function that
- * reads the value from a sample. The metrics page, the documentation and the checks of dashboards and alerts are
- * generated from this table.
+ * reads the value from a sample. This table is the source for the metrics page and the documentation. It is also used
+ * to check dashboards and alerts.
  */
 
 import type {
@@ -37,8 +37,8 @@ export interface Metric {
 export type LabelValues = string | readonly (string | number)[];
 
 /**
- * What a metric reads from a sample: a single value, several values that each have their own labels, or null if there
- * is nothing to report.
+ * The result of reading a metric from a sample. It is a single value, or several values with their own labels. Null
+ * means that there is nothing to report.
  */
 export type Reading =
   | number
@@ -67,7 +67,7 @@ export const counter = maker("counter");
 export const gauge = maker("gauge");
 export const histogram = maker("histogram");
 
-/** Gives `labels` to each of `metrics` that has no labels of its own. */
+/** Sets `labels` on every metric in `metrics` that has no labels of its own. */
 export function labelled<Sample>(labels: readonly string[], metrics: Metrics<Sample>): Metrics<Sample> {
   return metrics.map((metric) => metric.labels.length > 0 ? metric : { ...metric, labels });
 }

@@ -11,7 +11,10 @@ const LATENCY_BOUNDS_MS: readonly number[] = [
 
 export class Histogram {
   readonly boundsMs: readonly number[];
-  /** For each bucket, the number of durations above the previous bound and at most its own bound. */
+  /**
+   * The number of durations in each bucket. A bucket counts the durations above the previous bucket's bound, up to and
+   * including its own bound.
+   */
   readonly counts: Float64Array;
   sumMs = 0;
 

@@ -52,7 +52,10 @@ export interface NodeSample {
   readonly version: string;
   readonly roles: readonly string[];
   readonly checks: readonly { readonly name: string; readonly status: string }[];
-  /** The number of partitions whose own metrics are omitted to limit the number of metrics. */
+  /**
+   * The number of partitions whose per-partition metrics are omitted. They are omitted to keep the total number of
+   * metrics small.
+   */
   readonly leftOutPartitions: number;
   readonly leftOutGroupPartitions: number;
 }
@@ -89,7 +92,8 @@ export interface PartitionSample {
   /** Whether its log cannot be used. */
   readonly isOffline: boolean;
   /**
-   * The missing offset ranges, with `to` exclusive. A range is lost if no copy exists; otherwise it waits for a repair.
+   * The missing offset ranges; `to` is exclusive. A range counts as lost if no copy exists. All other ranges wait for a
+   * repair.
    */
   readonly damage: readonly { readonly from: number; readonly to: number; readonly isLost: boolean }[];
   readonly logStartOffset: number;
@@ -140,7 +144,7 @@ export interface DiskSample {
 
 /** The role of this node in the metadata quorum. */
 export interface QuorumSample {
-  /** leader, candidate, prospective, follower, observer, voted, unattached or resigned. */
+  /** The node's state: leader, candidate, prospective, follower, observer, voted, unattached or resigned. */
   readonly state: string;
   /** The id of the quorum's leader; -1 if none is known. */
   readonly leaderId: number;
@@ -180,7 +184,7 @@ export interface ProcessSample {
   readonly heapTotalBytes: number;
   readonly externalBytes: number;
   readonly loopDelay: HistogramSample;
-  /** The longest recent time for which each kind of work blocked the event loop, in milliseconds. */
+  /** For each kind of work, the longest time that it has recently blocked the event loop, in milliseconds. */
   readonly longestTurns: ReadonlyMap<string, number>;
 }
 
@@ -212,7 +216,9 @@ export interface MetricsSource {
    */
   groups(): Iterable<GroupSample | null>;
   disks(totals: PartitionTotals): readonly DiskSample[];
-  /** The state of the metadata quorum. Null on a node that only sends requests to a quorum on other nodes. */
+  /**
+   * The state of the metadata quorum. Null if the quorum runs on other nodes and this node only sends requests to it.
+   */
   quorum(): QuorumSample | null;
   /** The gossip statistics; null if gossip is disabled. */
   gossip(): GossipSample | null;

@@ -1,8 +1,8 @@
 /** Counters of the traffic of each partition and of the broker as a whole. */
 
 /**
- * Traffic counters of a partition or of the whole broker. They count from when this process took over the partition, or
- * from its start.
+ * The traffic counters of a partition or of the whole broker. A partition's counters start when this process takes over
+ * the partition. The broker's counters start with the process.
  */
 export class Traffic {
   bytesIn = 0;
@@ -41,7 +41,8 @@ export class BrokerCounters {
   /** The number of Produce requests that are waiting for replication or for a flush. */
   waitingProduces = 0;
   /**
-   * The deployed stream programs that this broker runs or restarts, by name; true if the program is currently failing.
+   * The deployed stream programs that this broker runs or restarts, by name. The value is true if the program is
+   * currently failing.
    */
   readonly programs = new Map<string, boolean>();
 

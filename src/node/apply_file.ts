@@ -13,7 +13,7 @@ import type { Node } from "./node.ts";
 
 export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
 
-/** How long a node waits for the other brokers that a file needs, in milliseconds. */
+/** How long a node waits for other brokers if the cluster file needs them, in milliseconds. */
 const WAIT_MS = 60_000;
 
 /**
@@ -61,8 +61,8 @@ export async function applyAtStart(
  */
 function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
-  // Retries schema registry errors in a cluster. While another node is registering a subject, its settings or versions
-  // may be incomplete.
+  // Retries schema registry errors if the cluster has several nodes. Another node may be registering a subject, so the
+  // subject's settings or versions may be incomplete.
   if (cause instanceof RegistryError) return !isSingleNode && cause.code !== INVALID_SCHEMA;
   const code = cause instanceof BrokerError ? cause.code : null;
   if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {

@@ -1,7 +1,8 @@
 /**
- * The gossip of a node over UDP. It uses the port number of the inter-broker listener, or of the controller listener on
- * a controller-only node. The other nodes and their addresses come from the metadata. Each datagram ends with an HMAC
- * that only nodes of this cluster can compute. Datagrams without a valid HMAC are counted and dropped.
+ * Runs the gossip of a node over UDP. Gossip uses the port number of the inter-broker listener. A controller-only node
+ * uses the port number of its controller listener instead. The other nodes and their addresses come from the metadata.
+ * Each datagram ends with an HMAC that only nodes of this cluster can compute. Datagrams without a valid HMAC are
+ * counted and dropped.
  */
 
 import { createHmac, timingSafeEqual } from "node:crypto";
@@ -28,8 +29,9 @@ import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 const CODE_BYTES = 16;
 
 /**
- * How long a node counts as unreachable after gossip declares it dead, in milliseconds. The time is limited because
- * only its UDP traffic may be blocked, for example by a firewall. Afterwards the normal timeouts apply to the node.
+ * How long a node counts as unreachable after gossip declares it dead, in milliseconds. The time is limited because the
+ * node may be healthy, with only its UDP traffic blocked, for example by a firewall. After this time, the normal
+ * timeouts apply to the node.
  */
 const DEATH_VALID_MS = 10_000;
 
@@ -76,7 +78,7 @@ export class GossipPart {
   readonly #place: GossipPlace;
   readonly #gossip: Gossip;
   #peers: ReadonlyMap<NodeId, Peer> = new Map();
-  /** When nodes were found to be dead, on the monotonic clock. */
+  /** The time at which each node was declared dead, on the monotonic clock. */
   readonly #deadMs = new Map<NodeId, number>();
   #brokers: MetadataImage["brokers"] | null = null;
   #controllers: MetadataImage["controllers"] | null = null;
@@ -94,8 +96,8 @@ export class GossipPart {
     this.#place = place;
     this.#gossip = new Gossip({
       localId: place.id,
-      // Uses the wall clock as the incarnation number, so that it is higher than that of the previous process. If the
-      // clock was set back, gossip from other nodes corrects the number.
+      // Uses the wall clock as the incarnation number, so that the number is higher than in the previous process. If
+      // the clock was set back, gossip from other nodes corrects the number.
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
       ...DEFAULT_TIMES,
@@ -149,7 +151,7 @@ export class GossipPart {
       const socket = await datagrams.open(this.#place.address, (bytes) => this.#onDatagram(bytes));
       if (this.#isStopped) return socket.close();
       this.#socket = socket;
-      // Resets the state of all members, because messages from before the socket was open were never sent.
+      // Resets the state of all members. Any messages that were created before the socket was open were never sent.
       this.#setMembers([]);
       this.#setMembers([...this.#peers.keys()]);
     } catch (error) {

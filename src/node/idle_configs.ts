@@ -36,7 +36,7 @@ export function tellIdleConfigs(config: BrokerConfig, logger: Logger): void {
   config.onChange(() => tell(new Map([...config.clusterDefaults, ...config.overrides])));
 }
 
-/** Logs a warning for each config that names a listener or directory that this node does not have. */
+/** Logs a warning for each config that refers to an unknown listener or directory. */
 export function tellLostNames(config: BrokerConfig, logger: Logger): void {
   const listeners = configuredListeners(config, "broker").map(({ name }) => name);
   const directories = [...config.get("log.dirs") ?? config.get("log.dir"), "*"];

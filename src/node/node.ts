@@ -168,8 +168,8 @@ export class Node {
     );
     const known = joining?.clusterId ?? existing?.clusterId ?? clusterIdOfVoters(config);
     const clusterId = config.get("cluster.id") ?? known;
-    // Saves the controllers of the joined cluster before the cluster id. If a crash left only the id, the next start
-    // would create a new cluster.
+    // Saves the controllers of the joined cluster before it saves the cluster id. If a crash left only the id, the next
+    // start would create a new cluster.
     const notes = notesOf(membership, peers.chosenPort);
     await writeNotes(platform.disk, directories.metadata, notes);
     const metas = await openMetas(directories, platform, { nodeId: id, clusterId });
@@ -217,8 +217,8 @@ export class Node {
   }
 
   /**
-   * Sets the metric that shows whether a deployed stream program is failing. Null removes the metric, when the broker
-   * no longer runs the program.
+   * Sets the metric that shows whether a deployed stream program is failing. Pass null to remove the metric when the
+   * broker no longer runs the program.
    */
   noteProgram(name: string, isFailing: boolean | null): void {
     const programs = this.#parts.broker?.broker.metrics.counters.programs;

@@ -39,13 +39,13 @@ export interface NodeOptions {
   readonly hostName?: string;
   /** Memory and CPU time of the process, for metrics; all zero by default. */
   readonly usage?: Pick<Process, "memory" | "cpu">;
-  /** Controls the nodes of a demo cluster for the dashboard; absent in other clusters. */
+  /** Lets the dashboard control the nodes of a demo cluster; absent in other clusters. */
   readonly demo?: DemoControl;
   /** The other brokers of this machine that share its HTTP port; none by default. */
   readonly neighbours?: Neighbours;
   /** A factory for the remote storage. Simulations use it because they cannot wait for a dynamic import. */
   readonly remoteStorage?: (parts: Pick<RemoteStorageParts, "url" | "note">) => RemoteStorage;
-  /** Called with the node's parts right before it joins its cluster, for a simulation. */
+  /** A hook for simulations. It is called with the node's parts right before the node joins its cluster. */
   readonly onParts?: (parts: WatchedParts) => void;
 }
 
@@ -78,7 +78,9 @@ export class NodeContext {
   /** The platform's network, plus an in-process network that connects the components of a combined node. */
   readonly network: Network;
   readonly tls: NodeTls;
-  /** The networks for connections to brokers and to controllers. Each uses TLS if the listener of those nodes does. */
+  /**
+   * The networks for connections to brokers and to controllers. Each network uses TLS if the target listener uses TLS.
+   */
   readonly towards: { readonly brokers: Network; readonly controllers: Network };
   /** The dynamic config, which follows the metadata once the node knows its id. */
   config: BrokerConfig;

@@ -12,7 +12,8 @@ const RECOMMENDED_FILES = 4096;
 const RESERVED_SHARE = 1 / 8;
 
 /**
- * The maximum number of connections that leaves enough files for the logs; unlimited if the system's limit is unknown.
+ * Returns the maximum number of connections, chosen so that enough files remain for the logs. There is no maximum if
+ * the system's limit is unknown.
  */
 export function connectionsWithin({ openFilesLimit = 0 }: Pick<Disk, "openFilesLimit">): number {
   return openFilesLimit === 0 ? Infinity : Math.floor(openFilesLimit * (1 - RESERVED_SHARE));
@@ -23,7 +24,10 @@ const CROWDED_SHARE = 3 / 4;
 /** The number of file descriptors reserved for logs, capped at a fraction of the system's limit. */
 const RESERVED_FOR_LOGS = { files: 64, share: 1 / 16 };
 
-/** Reserves open files for logs, and returns whether HTTP must limit its connections because most files are in use. */
+/**
+ * Reserves file descriptors for logs. Returns true if most descriptors are in use, so that HTTP must limit its
+ * connections.
+ */
 export function isCrowded(disk: Pick<Disk, "openFilesLimit" | "setFilesAside">): boolean {
   const { openFilesLimit = 0 } = disk;
   if (openFilesLimit === 0) return false;

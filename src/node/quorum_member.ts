@@ -1,4 +1,7 @@
-/** A node's part in the metadata quorum: a controller, or, on a node that is only a broker, an observer. */
+/**
+ * A node's role in the metadata quorum. A node with the controller role takes part as a controller. A broker-only node
+ * is an observer.
+ */
 
 import { Controller } from "../controller/controller.ts";
 import { MetadataQuorum } from "../quorum/metadata_quorum.ts";
@@ -48,7 +51,7 @@ export class QuorumMember {
     else this.quorum.start();
   }
 
-  /** Hands over leadership, for at most `timeoutMs`, and closes the metadata log. */
+  /** Hands over leadership, and then closes the metadata log. The handover may take at most `timeoutMs`. */
   async shutdown(timeoutMs: number): Promise<void> {
     if (this.controller !== null) await this.controller.shutdown(timeoutMs);
     else await this.quorum.shutdown(timeoutMs);

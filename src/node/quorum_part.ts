@@ -47,9 +47,9 @@ export class PeerListener {
   readonly ownAddress: Address | null;
   /** The port that the node chose itself; 0 if the configs set the port. */
   readonly chosenPort: number;
-  /** How the peers log in; null when they need not. */
+  /** The authentication that peers must use; null if none is required. */
   readonly login: ListenerLogin | null;
-  /** Maps a peer's certificate to its principal; null when certificates do not authenticate. */
+  /** Maps a peer's certificate to its principal; null if peers are not authenticated by certificate. */
   readonly names: NameCertificate | null;
   readonly #advertised: Address | null;
 
@@ -102,7 +102,7 @@ export class QuorumPart {
     this.#watch = parts.watch;
   }
 
-  /** Opens the metadata log. It sends and handles no requests before {@link start}. */
+  /** Opens the metadata log. No requests are sent or handled until {@link start} is called. */
   static async open(
     context: NodeContext,
     place: Pick<QuorumOptions, "config" | "meta" | "directory" | "joins">,
@@ -151,7 +151,7 @@ export class QuorumPart {
     return { supported, finalized, finalizedEpoch: image.offset };
   };
 
-  /** Starts the raft replica first, and then serves its peers, whose requests need a running replica. */
+  /** Starts the raft replica before serving requests from peers, because those requests need a running replica. */
   start(): void {
     this.member.start();
     this.#watch.start();

@@ -1,6 +1,6 @@
 /**
- * The schema registry of a node: HTTP serves it, and the broker validates records against it. Its code and its topic
- * are loaded on first use.
+ * The schema registry of a node. The HTTP server exposes it, and the broker uses it to validate records. The registry's
+ * code and topic are loaded on first use.
  */
 
 import type { Cluster } from "../client/cluster.ts";

@@ -84,7 +84,7 @@ function loggerFor(
   return new LogOutput({ stream, clock, level, format }).logger;
 }
 
-/** Calls `onLine` for each write, which is one line. */
+/** Creates an output stream that calls `onLine` for each write. Each write is one line. */
 function streamTo(onLine: (line: string) => void): OutputStream {
   const writeNow = (bytes: Uint8Array) => onLine(decodeUtf8(bytes, 0, bytes.length).trimEnd());
   const write = (bytes: Uint8Array) => Promise.resolve(writeNow(bytes));

@@ -2,8 +2,9 @@
 // deno-lint-ignore-file
 
 /**
- * Reads a topic as a table that is fully copied to every instance, so that records of any partition can join it. The
- * topic is read from its beginning before the program starts, and then followed independently of the streams.
+ * Reads a topic as a table that is fully copied to every instance, so that records of any partition can be joined with
+ * it. The topic is read from its beginning before the program starts. After that, new records are read independently of
+ * the streams.
  */
 declare function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,
@@ -16,7 +17,7 @@ type SerdeName = keyof NamedTypes;
 /** Maps the name of each built-in serde to its TypeScript type. */
 interface NamedTypes {
   readonly json: unknown;
-  /** JSON whose integers from 2^53 on are read as `bigint`. */
+  /** JSON in which integers of 2^53 and above are read as `bigint`. */
   readonly "json-bigint": unknown;
   readonly text: string;
   readonly bytes: Uint8Array;
@@ -43,9 +44,9 @@ declare class GlobalKTable<K, V> {
 
 interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, it consists of the stream's
-   * first topic and the operator, plus a number if that operator is used more than once. So inserting an operator can
-   * renumber the later stores of the same kind, which then lose their state.
+   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, NAME consists of the
+   * stream's first topic and the operator's name. A number is added if that operator is used more than once. Inserting
+   * an operator can therefore change the numbers of later stores of the same kind. Those stores then lose their state.
    */
   readonly store?: string;
 }
@@ -96,8 +97,8 @@ interface Header {
  */
 interface SchemaChoice {
   /**
-   * The subject to write with; `TOPIC-value` or `TOPIC-key` by default. The program uses the version that is the latest
-   * when it starts.
+   * The subject whose schema is used for writing. Defaults to `TOPIC-value` or `TOPIC-key`. The program uses the
+   * subject's latest version at the time of the program's start.
    */
   readonly subject?: string;
   /** The name of the Protobuf message to write. By default, the first message of the schema. */
@@ -136,8 +137,8 @@ interface TimestampOptions<K, V> {
 }
 
 /**
- * A stream of records. Functions passed to its operators receive null for a missing key or value, regardless of their
- * declared types. They may also return null as a key or value.
+ * A stream of records. The callbacks of its operators receive null for a missing key or value, even if their declared
+ * types exclude null. The callbacks may also return null as a key or value.
  */
 declare class KStream<K, V> {
   /** Keeps the records for which `predicate` returns true. */
@@ -150,8 +151,9 @@ declare class KStream<K, V> {
   /** Replaces each value. Keys stay, so a later aggregate or join needs no repartition topic. */
   mapValues<V2>(mapper: (value: V, key: K) => V2): KStream<K, V2>;
   /**
-   * Replaces each record with the result of an asynchronous call, such as to a service. Up to `concurrency` calls run
-   * at a time, and their results keep the order of the records. After a crash the last calls are repeated.
+   * Replaces each record with the result of an asynchronous call, such as a request to a service. Up to `concurrency`
+   * calls run at a time, and their results keep the order of the records. After a crash, the most recent calls are
+   * repeated.
    */
   mapAsync<K2, V2>(
     mapper: (value: V, key: K) => Promise<readonly [K2, V2]>,
@@ -235,9 +237,9 @@ declare class KStream<K, V> {
     windows: JoinWindows,
   ): KStream<K, R>;
   /**
-   * Runs a custom processor with its own stores and timers. Each store has a changelog. If the processor's record
-   * function is a generator, the records that it yields are forwarded, and their types become the types of the
-   * resulting stream.
+   * Runs a custom processor with its own stores and timers. Each store has a changelog. The processor's record function
+   * may be a generator. The records that it yields are then forwarded, and they determine the key and value types of
+   * the resulting stream.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -264,7 +266,10 @@ declare class KStream<K, V> {
 interface AsyncOptions {
   /** The maximum number of calls in progress at a time; 16 by default. */
   readonly concurrency?: number;
-  /** How long a call may take before its record fails. The default and maximum is 3/4 of the transaction timeout. */
+  /**
+   * How long a call may take before its record fails. The default is 3/4 of the transaction timeout, which is also the
+   * maximum.
+   */
   readonly timeout?: Duration;
 }
 
@@ -289,8 +294,8 @@ interface RepartitionOptions<K, V> extends GroupOptions<K, V>, PartitionerOption
 /** How records are written to a repartition topic. */
 interface GroupOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The NAME part of the repartition topic `APPLICATION-NAME-repartition`. By default, it consists of the stream's
-   * first topic and the operator, plus a number if that operator is used more than once.
+   * The NAME part of the repartition topic `APPLICATION-NAME-repartition`. By default, NAME consists of the stream's
+   * first topic and the operator's name. A number is added if that operator is used more than once.
    */
   readonly name?: string;
 }
@@ -348,9 +353,9 @@ declare class GroupedStream<K, V> {
 }
 
 /**
- * A table with the last value of each key. Functions passed to its operators are called for existing rows, not for
- * removals. A derived table has a store only if the `store` option names one. Without a store, each look-up computes
- * the row again.
+ * A table with the last value of each key. The callbacks of its operators are called for existing rows, but not for
+ * removals. A derived table has a store only if the `store` option is set. Without a store, each look-up computes the
+ * row again.
  */
 declare class KTable<K, V> {
   /** The rows for which `predicate` returns true. */
@@ -363,9 +368,9 @@ declare class KTable<K, V> {
     options?: StoreOptions<K, NoInfer<V2>>,
   ): KTable<K, V2>;
   /**
-   * Like {@link mapValues}, but the transformer has its own stores and timers. It is also called for removals, with a
-   * null value. Without the `store` option, it is called again whenever a row is looked up or subtracted from an
-   * aggregate.
+   * Like {@link mapValues}, but the transformer has its own stores and timers. The transformer is also called for
+   * removals, with a null value. If the `store` option is not set, the transformer runs again whenever a row is looked
+   * up or subtracted from an aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
@@ -386,7 +391,8 @@ declare class KTable<K, V> {
   ): GroupedTable<K2, V2>;
   /**
    * Delays changes and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
-   * Changes wait in a store with a changelog until the timestamp of a later record shows that the delay is over.
+   * Delayed changes wait in a store with a changelog. They are emitted when the timestamp of a later record shows that
+   * the delay is over.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V>;
   /**
@@ -441,8 +447,8 @@ interface StoreOf<K, V> extends HistoryOptions<K, V> {
 /** Options of a store that may have a history. */
 interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   /**
-   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. A stream that is
-   * joined with the table sees the row as it was at the time of each record. A late change does not replace a newer
+   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. In a join with a
+   * stream, each record sees the row as it was at that record's timestamp. A late change does not replace a newer
    * change.
    */
   readonly history?: Duration;
@@ -579,30 +585,30 @@ interface Suppressed {
   readonly ms: number;
   readonly maxRecords: number;
   readonly maxBytes: number;
-  /** Whether the oldest changes are passed on when the limit is exceeded; otherwise the task fails. */
+  /** Whether the oldest changes are passed on early when the limit is exceeded. If false, the task fails instead. */
   readonly emitsEarly: boolean;
 }
 
 interface WindowOptions {
-  /** How long after its end a window accepts late records; 0 when left out. */
+  /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits every update (the default) or only its final value. With "onClose", the final value is lost
-   * if time jumps by more than the window size plus its grace, as in Kafka Streams. `suppress(untilWindowCloses())`
-   * does not have this problem.
+   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" loses the
+   * final value if time jumps by more than the window size plus the grace period. `suppress(untilWindowCloses())` does
+   * not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
 
 /**
- * The records of a stream, grouped by key and window. Aggregates skip records without a key, and late records whose
- * window ended more than its `grace` ago. Sliding windows also skip records without a value. Results stay in a store
- * with a changelog until the grace period of their window is over.
+ * The records of a stream, grouped by key and window. Aggregates skip records without a key. They also skip a late
+ * record if the `grace` period of its window is over. Sliding windows also skip records without a value. Results stay
+ * in a store with a changelog until the grace period of their window is over.
  */
 declare class WindowedStream<K, V> {
   /** Counts the records of each key and window. */
   count(options?: StoreOptions<K, number>): KTable<Windowed<K>, number>;
-  /** Combines all values, starting with `initial`, or with the first value when that is left out. */
+  /** Combines all values. Starts with `initial`, or with the first value if `initial` is omitted. */
   reduce(
     reducer: (all: V, value: V, key: K) => V,
     initial?: undefined,
@@ -641,10 +647,11 @@ interface Window {
 }
 
 /**
- * The records of a stream, grouped by key and session. A record that connects two sessions merges them and replaces
- * their results, so aggregates need a merge function. Aggregates skip records without a key. They also skip a late
- * record if its session ended more than the gap plus `grace` ago. Results stay in a store with a changelog for that
- * same period.
+ * The records of a stream, grouped by key and session. If a record connects two sessions, the sessions are merged and
+ * their results are replaced. So aggregates need a merge function.
+ *
+ * Aggregates skip records without a key. They also skip a late record if its session has closed. A session closes when
+ * the gap plus `grace` has passed since its end. Until then, its result stays in a store with a changelog.
  */
 declare class SessionWindowedStream<K, V> {
   /** Counts the records of each session. */
@@ -727,7 +734,7 @@ type Processor<K, V, K2, V2, S extends ProcessorStores, R = void> = (
 ) => (record: ProcessorRecord<K, V>) => R;
 
 /**
- * The type of `Field` in the records that `R` yields, if `R` is a generator. In all other cases, the type `Otherwise`.
+ * If `R` is a generator, this is the type of `Field` in the records that it yields. If not, it is the type `Otherwise`.
  */
 type Yielded<R, Field extends string, Otherwise> = [R] extends [
   Generator<
@@ -755,8 +762,8 @@ type ValueProcessor<K, V, V2, S extends ProcessorStores, R = void> = (
 ) => (record: ProcessorRecord<K, V>) => R;
 
 /**
- * A topic as a table: the last value of each key. A record without a value removes the row, and one without a key is
- * dropped. Rows are in a store with a changelog if an operator looks them up.
+ * Reads a topic as a table that holds the last value of each key. A record without a value removes the row. A record
+ * without a key is dropped. If an operator looks up rows, they are kept in a store with a changelog.
  */
 declare function table<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,
@@ -786,8 +793,8 @@ declare function windowStore<V, K = string>(
 ): WindowStoreOf<K, V>;
 
 /**
- * Passes on at most one change per key in each `limit` period. When the buffer is full, the oldest changes are passed
- * on early.
+ * Passes on at most one change per key in each period of length `limit`. When the buffer is full, the oldest changes
+ * are passed on early.
  */
 declare function untilTimeLimit(limit: Duration, options?: BufferOptions): Suppressed;
 
@@ -849,8 +856,8 @@ interface QueriedStore<V, K> {
     readonly limit?: number;
   }): Promise<StoreRow<V, K>[]>;
   /**
-   * The windows that start in a time range, or the sessions that end in it. Covers one key, or all keys if `key` is
-   * omitted.
+   * Returns the windows that start in a time range. For sessions, returns those that end in the range. The query covers
+   * one key, or all keys if `key` is omitted.
    */
   windows(options?: {
     readonly key?: K;
@@ -866,7 +873,7 @@ interface StoreRow<V, K> {
   readonly key: K;
   readonly value: V;
   readonly timestamp: number;
-  /** The instance that has the row, and its task's partition. */
+  /** The instance that holds the row, and the partition of the task that owns the row. */
   readonly instance: string;
   readonly partition: number;
 }
@@ -879,7 +886,7 @@ interface WindowRow<V, K> extends StoreRow<V, K> {
 interface RunningStream {
   readonly state: StreamState;
   readonly tasks: readonly string[];
-  /** How many records have come too late for this instance. */
+  /** The number of late records that this instance has received. */
   readonly lateRecords: number;
   /** Adds a listener for `event`. Returns a function that removes the listener. */
   on<Name extends keyof StreamEvents>(event: Name, listener: (value: StreamEvents[Name]) => void): () => void;

@@ -1,10 +1,10 @@
 /**
- * Plans which replicas to move so that every broker has its share, or so that one broker becomes empty. The plan is
+ * Plans which replicas to move. The goal is either to give every broker its share, or to empty one broker. The plan is
  * deterministic and does not depend on the order of the input lists.
  *
- * Each move takes one replica from a fuller broker to an emptier one, so that few replicas move. A broker that joins n
- * others receives 1/(n+1) of the replicas, and the others receive none. A plan never worsens a partition's spread over
- * racks and hosts, and never changes its number of replicas.
+ * Each move takes one replica from a fuller broker to an emptier one, so that few replicas move. If a broker joins n
+ * other brokers, it receives 1/(n+1) of the replicas, and the other brokers receive none. A plan never worsens a
+ * partition's spread over racks and hosts, and never changes the partition's number of replicas.
  */
 
 import { finish } from "../core/work/steps.ts";
@@ -29,8 +29,8 @@ export interface BalancePartition {
   readonly topic: string;
   readonly index: number;
   /**
-   * The preferred leader is first. Replicas on brokers that are missing from the broker list are replaced, because
-   * those brokers are permanently gone.
+   * The broker ids of the replicas, with the preferred leader first. A broker that is not in the broker list is
+   * permanently gone, so the plan replaces its replicas.
    */
   readonly replicas: readonly number[];
   /** The size of one replica, if known. With sizes, the plan ensures that no broker stores far more than its share. */
@@ -92,8 +92,8 @@ export function* balanceSteps(
     evacuate(state, partition, (id) => state.isLeaving(id));
     yield;
   }
-  // Alternates between spreading replicas over racks and balancing their counts, because each step can enable more of
-  // the other.
+  // Alternates between two steps: spreading replicas over racks, and balancing the replica counts. Each step can make
+  // further progress possible for the other.
   yield* spreadAllOut(state);
   do yield* evenReplicas(state); while ((yield* spreadAllOut(state)) || evenVolume(state));
   if (options.balanceLeaders !== false) {
@@ -116,8 +116,8 @@ export function planDrain(cluster: BalanceInput, brokerId: number): readonly Par
 }
 
 /**
- * The moves that give each partition of the named topics the requested number of replicas, without moving existing
- * ones. A partition gets fewer when there are not enough live brokers.
+ * Plans the moves that raise each partition of the given topics to the requested number of replicas. Existing replicas
+ * do not move. A partition gets fewer replicas if there are not enough live brokers.
  */
 export function planGrowth(
   cluster: BalanceInput,
@@ -135,7 +135,7 @@ export function planGrowth(
   return movesOf(state);
 }
 
-/** The value for "the replica being replaced" when a replica is added and none is removed. */
+/** A placeholder for the id of the replaced replica. It is used when a replica is added and none is removed. */
 const NO_REPLICA = -1;
 
 function movesOf(state: BalanceState): PartitionMove[] {
@@ -151,8 +151,8 @@ function movesOf(state: BalanceState): PartitionMove[] {
 }
 
 /**
- * Moves the replicas for which `mustGo` is true to other brokers. Prefers the broker that spreads the partition best,
- * and then the least loaded one.
+ * Moves a replica to another broker if `mustGo` returns true for it. Prefers the broker that spreads the partition
+ * best, and then the least loaded broker.
  */
 function evacuate(state: BalanceState, partition: PlannedPartition, mustGo: (id: number) => boolean): void {
   if (partition.source.isFixed === true) return;
@@ -193,8 +193,8 @@ function candidates(state: BalanceState, partition: PlannedPartition, from: numb
 }
 
 /**
- * Prefers the best spread, then the emptiest broker, then the broker with the fewest replicas of the topic, then
- * decides by id.
+ * Picks the best candidate. The criteria, in order, are the best spread, the emptiest broker, the fewest replicas of
+ * the topic, and the broker id.
  */
 function bestOf(all: readonly Candidate[]): Candidate | null {
   let best: Candidate | null = null;

@@ -133,7 +133,7 @@ export class BalanceState {
   ): { readonly partition: PlannedPartition; readonly candidate: Candidate } | null {
     let best: { partition: PlannedPartition; candidate: Candidate; gain: number; misfit: number } | null =
       null;
-    /** The replica size that would also balance the stored bytes. */
+    /** The ideal replica size for this move. Moving a replica of this size would also balance the stored bytes. */
     const idealBytes = (from.bytes - to.bytes) / Math.max(1, from.replicas - to.replicas);
     let compared = 0;
     for (const partition of from.partitions) {
@@ -227,7 +227,10 @@ function hashOf({ topic, index }: BalancePartition): number {
   return Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 0;
 }
 
-/** Failure domains: racks, or hosts. A broker without a rack shares a domain with the brokers on its host. */
+/**
+ * The failure domains, which are racks or hosts. A broker without a rack is in the same domain as the other brokers on
+ * its host.
+ */
 class Domains {
   readonly #byName = new Map<string, number>();
   readonly #byBroker = new Map<number, number>();
@@ -255,8 +258,9 @@ class Domains {
   }
 
   /**
-   * Returns how much moving a replica from `from` to `to` worsens the spread; 0 means no change. The spread is measured
-   * as the sum of squared replica counts per domain, and the result is half the change of that sum.
+   * Returns how much the spread worsens if a replica moves from the broker `from` to the broker `to`. 0 means no
+   * change. The spread is measured by squaring the replica count of each domain and summing the squares. The result is
+   * half the change of that sum.
    */
   crowding(replicas: readonly number[], from: number, to: number): number {
     const left = this.#of(from);

@@ -1,7 +1,7 @@
 /**
- * Balances stored bytes and traffic, which replica counts do not reflect. Brokers swap replicas, so that their counts
- * stay the same. Partitions swap leaders, which copies no data. Load is moved only off brokers that are clearly above
- * their share, because copying costs more than a small imbalance.
+ * Balances stored bytes and traffic, because equal replica counts do not guarantee equal load. Brokers swap replicas,
+ * so that their replica counts stay the same. Partitions swap leaders, which copies no data. Load is taken only from
+ * brokers that are clearly above their share, because copying costs more than a small imbalance.
  */
 
 import { partitionPoint, sum } from "../core/collections/lists.ts";
@@ -12,8 +12,8 @@ const TOLERANCE = 0.25;
 /** The minimum improvement that a swap must bring, as a fraction of a broker's fair share. */
 const MIN_GAIN = 0.05;
 /**
- * The search limits for one swap: how many replicas of the overloaded broker are tried, and how many swap partners for
- * each.
+ * The search limits for one swap. They set how many replicas of the overloaded broker are tried, and how many swap
+ * partners are tried for each replica.
  */
 const MAX_COMPARED = 64;
 const MAX_PARTNERS = 8;
@@ -32,8 +32,8 @@ type MayTrade = (given: PlannedPartition, taken: PlannedPartition, from: number,
 
 const sizeOf: Measure = ({ source }) => source.sizeBytes ?? 0;
 /**
- * The traffic that one replica is assumed to carry: an equal part of its partition's traffic. In reality the leader
- * carries it all, but leaders are chosen later.
+ * The traffic that one replica is assumed to carry. The partition's traffic is divided equally among its replicas. In
+ * reality the leader carries all of it, but leaders are chosen later.
  */
 const shareOfTraffic: Measure = ({ source, replicas }) => (source.bytesPerSecond ?? 0) / replicas.length;
 const trafficOf: Measure = ({ source }) => source.bytesPerSecond ?? 0;
@@ -83,8 +83,8 @@ function hasLoads({ receivers, partitions }: BalanceState): boolean {
 }
 
 /**
- * Returns a function that checks whether a broker can store `more` bytes without exceeding its share by more than the
- * tolerance.
+ * Returns a function that checks whether a broker can store `more` additional bytes. The broker must stay within its
+ * share plus the tolerance.
  */
 function storageCheck({ receivers }: BalanceState): (id: number, more: number) => boolean {
   const byId = new Map(receivers.map((broker) => [broker.id, broker]));
@@ -161,7 +161,10 @@ class Loads {
     /** The amount of load that must move to make the two brokers equal. */
     const ideal = (from.load - to.load) / (1 / from.weight + 1 / to.weight);
     let best: { readonly given: Weighed; readonly taken: Weighed } | null = null;
-    /** The value to beat: the load of the busier broker after the best swap so far. */
+    /**
+     * The load of the busier of the two brokers after the best swap found so far. A better swap must give a lower
+     * value.
+     */
     let most = from.load - this.#share * MIN_GAIN;
     for (const given of from.weighed.slice(0, MAX_COMPARED)) {
       for (const taken of nearest(to.weighed, given.amount - ideal)) {

@@ -20,8 +20,9 @@ export interface PlacementBroker {
 export type RandomBelow = (bound: number) => number;
 
 /**
- * The replicas of each partition, with the preferred leader first, or the reason why placement is impossible.
- * Partitions are placed lazily during iteration, so that the caller can yield to the event loop between them.
+ * The result of a placement. On success, it has the replicas of each partition, with the preferred leader first. On
+ * failure, it has the reason. Partitions are placed lazily during iteration, so that the caller can yield to the event
+ * loop between them.
  */
 export type Placement =
   | { readonly ok: true; readonly partitions: Iterable<readonly NodeId[]> }
@@ -80,7 +81,10 @@ function* placeAll(
   }
 }
 
-/** Places one partition: a replica from each rack in turn, unfenced brokers first, until there are enough. */
+/**
+ * Places one partition. Takes one replica from each rack in turn, until the partition has enough replicas. Unfenced
+ * brokers are used first.
+ */
 function place(
   all: readonly Rack[],
   machineOf: ReadonlyMap<NodeId, string>,
@@ -95,8 +99,8 @@ function place(
   for (const kind of ["unfenced", "fenced"] as const) {
     const left = racks.map((rack) => rotated(rack[kind], Math.floor(turn / racks.length)));
     for (let round = 0; chosen.length < replicationFactor && left.some((ids) => ids.length > 0); round++) {
-      // Decides whether a replica may go to a machine that already has one. In the first round it may, because
-      // spreading over racks has priority. Later it may only if no rack has an unused machine left.
+      // Decides whether two replicas may share a machine. In the first round this is allowed, because spreading over
+      // racks has priority. In later rounds it is allowed only if no rack has an unused machine left.
       const mayShare = round === 0 || !left.some((ids) => ids.some(isApart));
       for (const ids of left) {
         if (ids.length === 0 || chosen.length === replicationFactor) continue;

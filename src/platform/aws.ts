@@ -21,7 +21,7 @@ export interface ProfileFiles {
 /** The settings of each profile, by its name. Other sections have names of the form `services.NAME`. */
 export type Profiles = Readonly<Record<string, Readonly<Record<string, string | undefined>> | undefined>>;
 
-/** Amazon's token service (STS). Null stands for the default. */
+/** The settings for Amazon's token service (STS). A null field selects the default. */
 export interface TokenService {
   readonly endpoint: string | null;
   readonly region: string | null;

@@ -1,6 +1,6 @@
 /**
- * An embedded database: tables of bytes, ordered by key, in one file. It holds only copies of data, so it can be
- * rebuilt.
+ * An embedded database that stores tables in one file. A table holds bytes, ordered by key. The database holds only
+ * copies of data, so it can be rebuilt.
  */
 
 /** A database operation failed. `message` names the file. */
@@ -21,8 +21,8 @@ export interface Table {
   /** Stores `value` under `key`. A null value removes the row. */
   put(key: Uint8Array, value: Uint8Array | null): void;
   /**
-   * Up to `limit` rows with keys from `from` (inclusive) to `before` (exclusive); a null `before` means the end of the
-   * table.
+   * Returns up to `limit` rows whose keys are at least `from` and below `before`. If `before` is null, the range
+   * extends to the end of the table.
    */
   scan(from: Uint8Array, before: Uint8Array | null, limit: number): [key: Uint8Array, value: Uint8Array][];
 }

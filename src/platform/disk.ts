@@ -1,4 +1,7 @@
-/** Files and directories, with explicit durability: what is not synced may be lost, torn or reordered by a crash. */
+/**
+ * Files and directories, with explicit durability. A crash may lose, partly write or reorder any data that is not
+ * synced.
+ */
 
 import type { Mount } from "./mount.ts";
 
@@ -34,11 +37,11 @@ export class DiskError extends Error {
 /** A file open for reading and writing at explicit positions. All failures are {@link DiskError}. */
 export interface DiskFile {
   readonly path: string;
-  /** The size in bytes as of the last operation through this file. */
+  /** The file's size in bytes after the last operation on this object. */
   readonly size: number;
   /**
-   * Writes all of `bytes` at `position`, synchronously: into the operating system's cache, not necessarily onto
-   * the disk. On no-space the file is cut back to the size it had.
+   * Writes all of `bytes` at `position`, synchronously. The bytes reach the operating system's cache, but not
+   * necessarily the disk. If the disk is full, the file is truncated to its previous size.
    */
   write(bytes: Uint8Array, position: number): void;
   /**
@@ -46,22 +49,26 @@ export interface DiskFile {
    * must not change until it resolves.
    */
   writeAside(bytes: Uint8Array, position: number): Promise<void>;
-  /** Fills `target` from `position`, synchronously; returns the bytes read, fewer only at the end of the file. */
+  /**
+   * Synchronously fills `target` with the file's bytes from `position` on. Returns the number of bytes read, which is
+   * less than requested only at the end of the file.
+   */
   readNow(target: Uint8Array, position: number): number;
   /**
-   * Like {@link readNow} without blocking the event loop, for bytes that are probably not cached. On a pipe it returns
-   * the bytes that have arrived, whatever the position.
+   * Like {@link readNow}, but does not block the event loop. Use it for bytes that are probably not cached. On a pipe,
+   * it ignores `position` and reads the bytes that have arrived.
    */
   read(target: Uint8Array, position: number): Promise<number>;
-  /** Whether reading this range would not wait for the disk; false when the system does not report that. */
+  /**
+   * Whether this range can be read without waiting for the disk. False if the operating system does not provide this
+   * information.
+   */
   isCached?(position: number, length: number): boolean;
   /** Truncates the file to `size` bytes, or extends it with zeros. */
   truncate(size: number): void;
   /** Like {@link truncate} without blocking the event loop: freeing the space of a large file takes long. */
   shrink(size: number): Promise<void>;
-  /**
-   * Resolves when everything written before the call survives a crash (fdatasync). Concurrent calls may share one sync.
-   */
+  /** Resolves when all data written before the call is durable (fdatasync). Concurrent calls may share one sync. */
   sync(): Promise<void>;
   close(): void;
 }
@@ -92,16 +99,17 @@ export interface OpenOptions {
 }
 
 export interface Disk {
-  /** The limit of open files and connections together, when it is known. */
+  /** The limit on the total number of open files and connections, if it is known. */
   readonly openFilesLimit?: number;
   /**
-   * Registers a callback that closes some files when the open-file limit is reached, and returns whether it closed any.
-   * The returned function unregisters it.
+   * Registers a callback that is called when the open-file limit is reached. The callback closes some files and reports
+   * whether it closed any. Returns a function that unregisters the callback.
    */
   onScarceFiles?(close: () => boolean): () => void;
   /**
-   * Keeps `count` file descriptors in reserve, which the disk uses when no other file can be closed. Call it regularly
-   * to refill the reserve. Returns a lower bound for the number of open files and connections.
+   * Keeps `count` file descriptors in reserve. The disk uses them when it cannot free a descriptor by closing another
+   * file. Call this method regularly to refill the reserve. Returns a lower bound for the number of open files and
+   * connections.
    */
   setFilesAside?(count: number): number;
   /**
@@ -122,8 +130,8 @@ export interface Disk {
   /** The whole of a small file. Fails with "not-found" when absent. */
   readFile(path: string): Uint8Array<ArrayBuffer>;
   /**
-   * Replaces a small file so that after a crash either the old or the new content is there, whole: writes
-   * `path.tmp`, syncs it, renames it over, syncs the directory.
+   * Replaces a small file atomically: after a crash, the file has either all of its old content or all of its new
+   * content. Writes and syncs `path.tmp`, renames it to `path`, and syncs the directory.
    */
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void>;
   exists(path: string): boolean;
@@ -131,7 +139,7 @@ export interface Disk {
   list(path: string): DirectoryEntry[];
   /** The size of a file in bytes. */
   fileSize(path: string): number;
-  /** When the file was last written, in Unix milliseconds. */
+  /** Returns the time of the last write to the file, in Unix milliseconds. */
   modifiedMs(path: string): number;
   /** Makes a directory and its parents; nothing happens when it is there. */
   makeDirectory(path: string): void;
@@ -140,14 +148,15 @@ export interface Disk {
   remove(path: string): void;
   /** Like {@link remove}, without blocking the event loop while the system frees the space. */
   removeAside(path: string): Promise<void>;
-  /** Resolves when creations, renames and removals in a directory survive a crash. */
+  /** Resolves when the creations, renames and removals in a directory are durable. */
   syncDirectory(path: string): Promise<void>;
   /** Declares that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
   skipSyncsIn?(path: string): void;
   /**
-   * Switches to shared syncs: concurrent syncs then share one sync of the whole file systems that hold `paths`.
-   * Thousands of small files sync as fast as a few. This also flushes other programs' data, so it is meant for
-   * shutdown. Up to `atOnce` files may be written concurrently. Returns false if unsupported.
+   * Switches to shared syncs. Concurrent syncs are then combined into one sync of each entire file system that holds
+   * one of `paths`. Syncing thousands of small files is then as fast as syncing a few. This also flushes other
+   * programs' data, so it is meant for shutdown. Up to `atOnce` files may be written concurrently. Returns false if
+   * shared syncs are unsupported.
    */
   syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;
   space(path: string): DiskSpace;

@@ -43,7 +43,7 @@ export function isEventStream(response: Response): boolean {
   return response.headers.get("content-type")?.startsWith(EVENT_STREAM) === true;
 }
 
-/** The client certificate and trusted authorities of an HTTPS request, instead of the runtime's. */
+/** The client certificate and the trusted authorities for an HTTPS request. They replace the runtime's defaults. */
 export type HttpCredentials = Pick<TlsMaterial, "key" | "chain" | "trusted">;
 
 /**

@@ -17,7 +17,7 @@ export async function bodyOf(response: Response, maxBytes: number): Promise<Uint
   return body;
 }
 
-/** Throws when a response ended after `byteLength` bytes but announced more. */
+/** Throws if `byteLength`, the number of bytes received, is less than the length that the response announced. */
 export function checkEnd(headers: Headers, byteLength: number): void {
   const announced = announcedBytes(headers);
   if (byteLength < announced) throw new Error(`the response ended after ${byteLength} of ${announced} bytes`);

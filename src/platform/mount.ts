@@ -1,6 +1,6 @@
 /**
- * Files on a mount that may hang, such as NFS. No operation blocks the event loop, and the files of other disks stay
- * usable however many operations hang. All failures are {@link DiskError}.
+ * Files on a mount that may hang, such as NFS. No operation blocks the event loop. Files on other disks stay usable,
+ * even if many operations hang. All failures are {@link DiskError}.
  */
 
 import type { Disk } from "./disk.ts";
@@ -28,7 +28,10 @@ export interface Mount {
   /** Lists the entries of a directory. Each entry needs its own request, so filtering with `isWanted` saves time. */
   list(path: string, isWanted?: (name: string) => boolean): Promise<MountEntry[]>;
   readFile(path: string): Promise<Uint8Array>;
-  /** Fills `target` from `position` of a file; resolves with the bytes read, fewer only at its end. */
+  /**
+   * Fills `target` with a file's bytes from `position` on. Resolves with the number of bytes read, which is less than
+   * requested only at the end of the file.
+   */
   read(path: string, target: Uint8Array, position: number): Promise<number>;
   /** Opens an empty file, replacing any file with that name. */
   create(path: string): Promise<MountedFile>;
@@ -36,7 +39,7 @@ export interface Mount {
   rename(from: string, to: string): Promise<void>;
   /** Removes a file or a whole directory; nothing happens when absent. */
   remove(path: string): Promise<void>;
-  /** Resolves when creations, renames and removals in a directory survive a crash. */
+  /** Resolves when the creations, renames and removals in a directory are durable. */
   syncDirectory(path: string): Promise<void>;
 }
 

@@ -33,8 +33,8 @@ export interface Timers {
   /** Resolves after `delayMs` milliseconds. */
   sleep(delayMs: number): Promise<void>;
   /**
-   * Resolves in a later iteration of the event loop, after pending I/O. Long tasks call it between their steps. With
-   * `isShort`, the caller may resume ahead of the long tasks that are waiting.
+   * Resolves in a later iteration of the event loop, after pending I/O. Long tasks call it between their steps. If
+   * `isShort` is true, the caller may resume before the waiting long tasks do.
    */
   yield(isShort?: boolean): Promise<void>;
   /** Records the duration of each iteration of the event loop. */

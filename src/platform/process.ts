@@ -16,8 +16,8 @@ export interface InputStream {
    */
   setRaw?(isRaw: boolean): void;
   /**
-   * Whether the stream was a terminal that has been closed. Closing a terminal ends the input as Ctrl-D does, before
-   * SIGHUP arrives.
+   * Whether the stream is a terminal that has been closed. A closed terminal looks like Ctrl-D at first, because the
+   * input ends before SIGHUP arrives.
    */
   isLost(): boolean;
 }
@@ -102,8 +102,8 @@ export interface Process {
   onUncaught(handler: (error: unknown) => void): void;
   /**
    * Starts this program as a child process, with other arguments and additional environment variables. The child's
-   * standard input ends when this process ends. With `isGroup`, the child's own children are killed when the child
-   * ends, if the system has process groups.
+   * standard input ends when this process ends. With `isGroup`, all processes that the child started are killed when
+   * the child ends. That requires a system with process groups.
    */
   startAgain(
     args: readonly string[],
@@ -124,7 +124,9 @@ export interface Process {
   makeTemporaryDirectory(prefix: string): string;
   memory(): MemoryUse;
   cpu(): CpuUse;
-  /** Returns a function that releases unused memory of the program's code; null when unsupported. */
+  /**
+   * Returns a function that releases the memory occupied by unused program code. Returns null if that is unsupported.
+   */
   codeRelease?(): (() => void) | null;
   /** Ends the start-up phase, in which the executable delays just-in-time compilation (see scripts/compile.ts). */
   endStartUp?(): void;

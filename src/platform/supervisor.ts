@@ -1,6 +1,7 @@
 /**
- * Supervises a child process: starts it, restarts it with a back-off when it ends, and stops it with SIGTERM and, after
- * a timeout, SIGKILL. Each broker of `--cores`, each deployed stream program and each demo node has its own supervisor.
+ * Supervises a child process. The supervisor starts the process, and restarts it with a back-off when it ends. To stop
+ * the process, it sends SIGTERM, and SIGKILL after a timeout. Each broker of `--cores`, each deployed stream program
+ * and each demo node has its own supervisor.
  */
 
 import { backoffMs, type BackoffOptions } from "./time/backoff.ts";

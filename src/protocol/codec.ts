@@ -1,7 +1,7 @@
 /**
- * Compiles a message declaration into a decoder and an encoder for one version. For each structure it generates the
- * text of two functions without any version checks, so that frequent messages are fast. Each version is compiled at
- * its first use.
+ * Compiles a message declaration into a decoder and an encoder for one version. For each structure, it generates the
+ * source code of two functions. These functions contain no version checks, so that frequent messages are fast. Each
+ * version is compiled at its first use.
  */
 
 import { assert } from "../core/assert.ts";
@@ -305,8 +305,8 @@ class Compiler {
   }
 
   /**
-   * Whether a field is tagged in this version. This affects the null marker of a structure: an unsigned varint if it is
-   * tagged, otherwise an int8.
+   * Whether a field is tagged in this version. This affects how a null structure is marked: a tagged field uses an
+   * unsigned varint, and any other field uses an int8.
    */
   #isTagged(declared: Field): boolean {
     return isFlexible(this.#message, this.#version) && inRange(this.#version, declared.tagged);
@@ -339,8 +339,8 @@ class Compiler {
           : `${target} ${decode};`;
       }
       default: {
-        // Does not preallocate the array. An array created with its length is slow in JavaScriptCore, which then
-        // discards compiled code.
+        // Does not preallocate the array. In JavaScriptCore, a preallocated array is slow and causes compiled code to
+        // be discarded.
         const element = declared.element!;
         const readElement = this.#read(element, "items[i] =", path, nested);
         const isSmall = element.fields === undefined;

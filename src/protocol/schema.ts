@@ -35,8 +35,8 @@ export type PrimitiveType =
   | "uuid";
 
 /**
- * Tags from this number on are for Sluice's own fields; other programs skip them (KIP-482). These fields are sent only
- * on request.
+ * The first tag number for Sluice's own fields. Other programs skip these fields (KIP-482). They are sent only on
+ * request.
  */
 export const OWN_TAGS = 10_000;
 
@@ -50,7 +50,7 @@ export interface FieldOptions {
   readonly tag?: number;
   /** The versions in which the field is tagged. Needed only if it is not tagged in all of its versions. */
   readonly tagged?: Versions;
-  /** The field may be left out when encoding; arrays and structures use this instead of a default. */
+  /** Whether the field may be omitted when encoding. Arrays and structures set this option instead of `default`. */
   readonly optional?: true;
   /**
    * The versions in which the field uses the flexible encoding, if they differ from the message's flexible versions. An
@@ -60,7 +60,8 @@ export interface FieldOptions {
 }
 
 /**
- * A declared field. `Out` is the decoded type, `In` the type that encoding takes; `Optional` fields may be left out.
+ * A declared field. `Out` is the type that decoding returns, and `In` is the type that encoding accepts. `Optional`
+ * says whether the field may be omitted.
  */
 export interface Field<Out = unknown, In = unknown, Optional extends boolean = boolean> {
   readonly type: PrimitiveType | "array" | "struct";
@@ -126,7 +127,10 @@ export function message<const S extends Fields>(
   };
 }
 
-/** An API of the wire protocol: its key, and the request and response that share its versions. */
+/**
+ * An API of the wire protocol: its key, its request and its response. The request and the response have the same
+ * versions.
+ */
 export interface Api<Req extends Message = Message, Res extends Message = Message> {
   readonly key: number;
   readonly name: string;

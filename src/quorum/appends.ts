@@ -21,9 +21,9 @@ export interface AppendPoint {
 }
 
 /**
- * Builds the records to append at a log position. If it returns an empty list, nothing is appended, and the append only
- * waits until the existing records are committed. The function may be asynchronous; `at` does not change while it runs.
- * It is called again in the rare case that the log has grown meanwhile.
+ * Builds the records to append at the log position `at`. An empty list appends nothing; the append then only waits
+ * until the existing records are committed. The function may be asynchronous, and `at` does not change while it runs.
+ * In the rare case that the log has grown meanwhile, the function is called again.
  */
 export type MakeRecords = (
   at: AppendPoint,
@@ -105,8 +105,8 @@ export class Appends {
           refuse("not-active");
           return null;
         }
-        // Rebuilds the records if the log end has moved, because records may contain their own offset. A control record
-        // may have been appended meanwhile.
+        // Rebuilds the records if the log end has moved, for example because a control record was appended meanwhile.
+        // This is needed because a record may contain its own offset.
         if (written === null || !isMadeFor(written, at)) written = this.#make(append, at);
         if (written === null) return null;
         if (written.records.length > 0) return written;

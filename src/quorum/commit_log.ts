@@ -18,9 +18,9 @@ import type { MetadataLog } from "./files/metadata_log.ts";
 import type { PreparedBatch } from "./prepared_records.ts";
 
 export interface CommittedBatch extends MetadataBatch {
-  /** The batch in memory if this node appended it as the leader; null for others. */
+  /** The in-memory batch, if this node appended it as the leader. Null for any other batch. */
   readonly own: PreparedBatch | null;
-  /** The content of a control batch; null for others. */
+  /** The content of the batch if it is a control batch. Null for any other batch. */
   readonly control: ControlSummary | null;
   readonly sizeBytes: number;
 }
@@ -61,8 +61,8 @@ export class CommitLog {
   }
 
   /**
-   * Keeps a batch that this node has just appended in memory, so that it need not be read from the log when it is
-   * committed.
+   * Caches a batch that this node has just appended. When the batch is committed, it then need not be read from the
+   * log.
    */
   appended(batch: PreparedBatch): void {
     this.#own.pushLast(batch);

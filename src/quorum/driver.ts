@@ -33,7 +33,7 @@ import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
 import type { PeerResponse } from "./peers/wire.ts";
 
 /**
- * Network errors that suggest that the peer's process has exited: the connection was refused, or was closed while a
+ * The network errors that suggest the peer's process has exited. The connection was either refused, or closed while a
  * request was pending.
  */
 const PROCESS_IS_GONE: readonly NetworkErrorCode[] = ["refused", "reset"];
@@ -139,7 +139,7 @@ export class Driver {
     this.raft = new Raft(options.raftConfig, options.saved, options.summary);
   }
 
-  /** The number of waiting requests, of undecided fetch responses, and of queued events. */
+  /** Counts the waiting requests, the fetch responses that await raft's decision, and the queued events. */
   get held() {
     return { requests: this.#requests.size, fetched: this.#fetched.size, queued: this.#queue.size };
   }
@@ -149,7 +149,7 @@ export class Driver {
     this.#step({ type: "start" });
   }
 
-  /** Queues a proposal. Its records are appended to the log after the events already in the queue are handled. */
+  /** Queues a proposal. Its records are appended to the log after all earlier events have been handled. */
   propose(proposal: Proposal): void {
     if (this.#isClosed) return proposal.refused("not-leader");
     this.#queue.pushLast(proposal);
@@ -363,8 +363,8 @@ export class Driver {
   }
 
   /**
-   * Stores the records or snapshot bytes of a response, and returns the response that raft should see. Records are kept
-   * until raft decides whether to append them. Returns null if they are invalid.
+   * Stores the records or snapshot bytes of a response, and returns the response that raft should see. Returns null if
+   * the records or bytes are invalid. Records are kept until raft decides whether to append them.
    */
   #takeBytes(
     { requestId, request }: EffectOf<"send">,

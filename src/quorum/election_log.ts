@@ -1,6 +1,6 @@
 /**
- * Logs controller elections for operators: why one began, who requested and got votes, who won, and in which epoch. An
- * isolated node retries again and again, but logs that only once.
+ * Logs controller elections for operators: why an election began, who requested and got votes, who won, and in which
+ * epoch. An isolated node keeps retrying its election, but logs only the first attempt.
  */
 
 import { type LeaderEpoch, NO_NODE, type NodeId } from "../core/ids.ts";

@@ -36,7 +36,10 @@ export type ImageListener = (image: MetadataImage, change: MetadataChange) => vo
 export interface Leadership {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
-  /** Whether this node leads, has applied everything that earlier leaders committed, and may append. */
+  /**
+   * Whether this node is the active leader, which may append. A leader is active once it has applied all records that
+   * earlier leaders committed.
+   */
   readonly isActive: boolean;
 }
 
@@ -53,7 +56,7 @@ export type AppendOutcome =
 
 interface Waiter {
   readonly lastOffset: Offset;
-  /** When the records were appended, in monotonic milliseconds; null when there were none. */
+  /** The time at which the records were appended, in monotonic milliseconds. Null if the append had no records. */
   readonly appendedMs: number | null;
   resolve(outcome: AppendOutcome): void;
 }
@@ -69,15 +72,15 @@ export class MetadataQuorum {
   readonly #snapshotter: Snapshotter;
   readonly #imageListeners = new Set<ImageListener>();
   readonly #leaderListeners = new Set<LeaderListener>();
-  /** Callers that wait for the commit of an offset, ascending. */
+  /** The callers that wait for an offset to be committed, in ascending order of offset. */
   readonly #waiters = new Deque<Waiter>();
   #leadership: Leadership = { leaderId: NO_NODE, leaderEpoch: 0 as LeaderEpoch, isActive: false };
   /** The offset up to which this node must apply the log before it is active. */
   #readyAt: { readonly leaderEpoch: LeaderEpoch; readonly offset: Offset } | null = null;
   readonly #appends: Appends;
   /**
-   * The latest committed image, not counting control batches. They change only the image's log position, not its
-   * metadata.
+   * The image after the latest committed batch that is not a control batch. Control batches change only the image's log
+   * position, not its metadata.
    */
   #applied: MetadataImage;
   #highWatermark: Offset;
@@ -111,9 +114,9 @@ export class MetadataQuorum {
   }
 
   /**
-   * Opens the metadata log and the newest snapshot. Until {@link start}, the node sends nothing, and nothing after the
-   * snapshot counts as committed. Throws `DiskError`. Throws `DecodeError` if the log is damaged, and `UsageError` if
-   * the log has lost committed records and no other controller exists.
+   * Opens the metadata log and the newest snapshot. Until {@link start} is called, the node sends nothing and treats
+   * all records after the snapshot as uncommitted. Throws `DiskError` if the disk fails, and `DecodeError` if the log
+   * is damaged. Throws `UsageError` if the log has lost committed records and no other controller exists.
    */
   static async open(options: QuorumOptions): Promise<MetadataQuorum> {
     const { platform, logger, config, directory, meta } = options;
@@ -186,7 +189,7 @@ export class MetadataQuorum {
     return this.#leadership;
   }
 
-  /** Where the leader listens, as far as this node knows. */
+  /** The leader's endpoints, as far as this node knows them. */
   get leaderEndpoints(): readonly Endpoint[] {
     return this.#driver.raft.leaderEndpoints;
   }
@@ -195,7 +198,7 @@ export class MetadataQuorum {
     return this.#driver.raft.voters;
   }
 
-  /** The finalized kraft.version: from 1 on the voters can change (KIP-853). */
+  /** The finalized kraft.version. In version 1 and later, the voter set can change (KIP-853). */
   get kraftVersion(): number {
     return this.#driver.raft.kraftVersion;
   }
@@ -221,7 +224,10 @@ export class MetadataQuorum {
     return this.#driver.raft.logEnd.offset;
   }
 
-  /** Whether this node is connected to the quorum. If not, other nodes may have taken over its leaderships. */
+  /**
+   * Whether this node is connected to the quorum. While it is disconnected, other nodes may have replaced it as a
+   * leader.
+   */
   get isInTouch(): boolean {
     return this.#driver.raft.isInTouch(this.#options.platform.clock.monotonicMs());
   }
@@ -252,7 +258,7 @@ export class MetadataQuorum {
     return () => this.#imageListeners.delete(listener);
   }
 
-  /** Calls `listener` whenever the leader, its epoch or its readiness changes. */
+  /** Calls `listener` whenever the leader, the epoch or the leader's readiness changes. */
   onLeadership(listener: LeaderListener): () => void {
     this.#leaderListeners.add(listener);
     return () => this.#leaderListeners.delete(listener);

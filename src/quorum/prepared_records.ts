@@ -13,7 +13,7 @@ import {
 } from "../metadata/record_codec.ts";
 import { BatchBuilder } from "../records/batch_builder.ts";
 
-/** A batch that this node appends or has appended, with the image that results when it is applied to `base`. */
+/** A batch that this node appends, together with the image that results from applying the batch to `base`. */
 export interface PreparedBatch extends MetadataBatch {
   readonly base: MetadataImage;
   readonly update: ImageUpdate;
@@ -24,8 +24,8 @@ export interface PreparedBatch extends MetadataBatch {
 type BatchPosition = Pick<MetadataBatch, "baseOffset" | "epoch" | "timestampMs">;
 
 /**
- * Encodes records and applies them to `base`. Returns a promise when that takes long, so that other work continues
- * meanwhile. Throws `InvariantError` when they contradict the image.
+ * Encodes records and applies them to `base`. If that takes long, returns a promise, so that other work can continue
+ * meanwhile. Throws `InvariantError` if the records contradict the image.
  */
 export function prepareRecords(
   base: MetadataImage,
@@ -44,8 +44,8 @@ function* prepare(
   const metadataVersion = metadataVersionOf(base);
   const delta = new MetadataDelta(base);
   const builder = new BatchBuilder({ partitionLeaderEpoch: at.epoch });
-  // Decodes the encoded records again, so that they are exactly as a replay of the log reads them. The image must not
-  // depend on data that the encoding leaves out.
+  // Decodes the encoded records again, to get exactly the records that a replay of the log would read. The image must
+  // not depend on data that the encoding leaves out.
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
     const value = encodeMetadataRecord(draft, metadataVersion);

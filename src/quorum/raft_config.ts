@@ -64,8 +64,8 @@ function fetchMaxWaitMs(config: BrokerConfig): number {
 }
 
 /**
- * Returns the longest expected gap between two messages of a healthy node that follows the metadata log. It does not
- * allow for short pauses of the node's process.
+ * Returns the longest expected gap between two messages from a healthy node that follows the metadata log. The result
+ * includes no margin for short pauses of the node's process.
  */
 export function livingSilenceMs(config: BrokerConfig): number {
   return silenceMs({ fetchMaxWaitMs: fetchMaxWaitMs(config) });
@@ -100,7 +100,7 @@ function bootstrapServers(config: BrokerConfig): Endpoint[] {
   return config.get(key).map((text) => parseEndpoint(key, controllerListener(config), text));
 }
 
-/** The endpoint for an id that raft uses for a bootstrap server. */
+/** Returns the endpoint of the bootstrap server that raft knows as `id`. */
 export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | undefined {
   return bootstrapServers(config)[FIRST_BOOTSTRAP_ID - id];
 }
@@ -112,11 +112,15 @@ export function bootstrapEndpoint(config: BrokerConfig, id: NodeId): Endpoint | 
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /**
- * Whether a controller may become a voter automatically now (KIP-1186, when no list of voters is configured). An even
- * number of voters adds no fault tolerance: with two voters, the loss of either stops the cluster. So controllers join
- * in pairs, in the order of their ids, up to five voters; the others observe. Controller registrations never expire, so
- * a controller counts as alive if the broker on its node is alive. Every node has a broker unless it runs with `--roles
- * controller`.
+ * Whether a controller may become a voter automatically now (KIP-1186). This applies only if no list of voters is
+ * configured.
+ *
+ * An even number of voters adds no fault tolerance: with two voters, the loss of either stops the cluster. So
+ * controllers join in pairs, in the order of their ids, until there are five voters. The other controllers stay
+ * observers.
+ *
+ * A controller's registration never expires, so it does not show whether the controller is alive. Instead, a controller
+ * counts as alive if the broker on its node is alive. Every node has a broker unless it runs with `--roles controller`.
  */
 function mayJoin(image: MetadataImage, voters: readonly Voter[], id: NodeId): boolean {
   const candidates = [...image.controllers.keys()]

@@ -1,6 +1,6 @@
 /**
- * The Kafka error codes that the quorum returns. Raft imports only core, so it defines the few that it needs;
- * `protocol` has the whole table with messages and retriability.
+ * The Kafka error codes that the quorum returns. The `raft` module imports only from `core`, so it defines the few
+ * codes that it needs. The `protocol` module has the whole table, with messages and retriability.
  */
 
 export const NONE = 0;

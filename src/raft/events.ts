@@ -13,7 +13,8 @@ export type RaftEvent =
   /** The deadline from the last batch of effects has been reached. An early tick is harmless. */
   | { readonly type: "tick" }
   /**
-   * A request has arrived. The driver chooses `token`; the reply carries it, in this batch of effects or a later one.
+   * A request has arrived. The driver chooses `token`, and the reply carries the same token. The reply may come in this
+   * batch of effects or in a later one.
    */
   | {
     readonly type: "request";
@@ -34,8 +35,8 @@ export type RaftEvent =
   /** The last append effect failed and left nothing in the log: full disk, invalid records. */
   | { readonly type: "appendFailed" }
   /**
-   * A flush has finished. `logEnd` is the value of `Raft.logEnd` when the flush began. The event is ignored if a
-   * truncation has removed those records since then.
+   * A flush has finished. `logEnd` is the value that `Raft.logEnd` had when the flush began. The event is ignored if a
+   * truncation has removed the flushed records since then.
    */
   | { readonly type: "flushed"; readonly logEnd: OffsetAndEpoch }
   /** The state machine wants to append `recordCount` records as one batch. */

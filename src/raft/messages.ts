@@ -1,6 +1,6 @@
 /**
- * Requests and responses between replicas, without cluster id, topic and partition, which the driver adds and
- * checks. Each mirrors one Kafka message: Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), Fetch (1),
+ * Requests and responses between replicas. They omit the cluster id, topic and partition; the driver adds and checks
+ * those fields. Each type mirrors one Kafka message: Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), Fetch (1),
  * FetchSnapshot (59), AddRaftVoter (80), RemoveRaftVoter (81), UpdateRaftVoter (82).
  */
 
@@ -23,7 +23,7 @@ export interface VoteRequest {
   readonly replicaEpoch: LeaderEpoch;
   /** The voter that the request is addressed to. Its id is -1 if the request does not name one. */
   readonly voterKey: ReplicaKey;
-  /** The epoch of the last record of the sender's log, and its log end offset. */
+  /** The end of the sender's log: the epoch of the last record, and the log end offset. */
   readonly lastOffsetEpoch: LeaderEpoch;
   readonly lastOffset: Offset;
 }
@@ -69,7 +69,7 @@ export interface FetchSnapshotRequest {
   readonly position: number;
 }
 
-/** Sent by a voter whose endpoints or versions differ from the voter set's (KIP-853). */
+/** A voter sends this request when its entry in the voter set has outdated endpoints or versions (KIP-853). */
 export interface UpdateVoterRequest {
   readonly type: "updateVoter";
   readonly currentLeaderEpoch: LeaderEpoch;
@@ -137,8 +137,8 @@ interface FetchAnswer extends LeaderInfo {
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
   /**
-   * Set if the follower's log diverges (KIP-595). It holds the leader's largest epoch that is not above the follower's
-   * last epoch, and the end offset of that epoch.
+   * Set if the follower's log diverges (KIP-595). It holds an epoch of the leader's log and the end offset of that
+   * epoch. The leader picks its largest epoch that does not exceed the follower's last epoch.
    */
   readonly divergingEpoch: OffsetAndEpoch | null;
   /**
@@ -150,7 +150,10 @@ interface FetchAnswer extends LeaderInfo {
 
 /** The leader's reply to a Fetch, without the records. The driver adds them. */
 export interface FetchReply extends FetchAnswer {
-  /** The driver adds whole batches from this offset up to `readTo`. It adds none if this is null or equals `readTo`. */
+  /**
+   * The first offset to read. The driver adds the whole batches from this offset up to `readTo`. It adds no batches if
+   * this offset is null or equals `readTo`.
+   */
   readonly readFrom: Offset | null;
   readonly readTo: Offset;
 }
@@ -183,8 +186,8 @@ export interface FetchSnapshotReply extends LeaderInfo {
 }
 
 /**
- * The response as a follower sees it, after the driver has written the bytes into the partial snapshot at their
- * position.
+ * A FetchSnapshot response as the follower sees it. The driver has already written the received bytes to their position
+ * in the partial snapshot.
  */
 export interface FetchSnapshotResponse extends LeaderInfo {
   readonly type: "fetchSnapshot";

@@ -169,8 +169,8 @@ export class Raft {
   }
 
   /**
-   * Whether this replica is connected to the quorum, as far as it can tell. It judges by recent fetch responses from
-   * the leader or, as the leader, by recent fetches from followers.
+   * Whether this replica is connected to the quorum, as far as it can tell. A follower is connected if it recently got
+   * a fetch response from the leader. A leader is connected if it recently got fetches from followers.
    */
   isInTouch(nowMs: number): boolean {
     const replica = this.#replica;

@@ -1,6 +1,6 @@
 /**
- * The types of the quorum: replicas, what they persist, their log, and their configuration. Events and effects are in
- * events.ts and effects.ts, requests and responses in messages.ts.
+ * The types of the quorum: replicas, their persistent state, their log and their configuration. Events are in
+ * events.ts, and effects are in effects.ts. Requests and responses are in messages.ts.
  */
 
 import { type LeaderEpoch, leaderEpoch, NO_NODE, type NodeId, type Offset, type Uuid } from "../core/ids.ts";
@@ -14,8 +14,9 @@ export interface Endpoint {
 }
 
 /**
- * A replica with its log directory (KIP-853). A node that lost its disk comes back with another directory id and is a
- * different replica, so it cannot vote as if it still had its log. The zero uuid means unknown.
+ * Identifies a replica by its node and its log directory (KIP-853). A node that lost its disk comes back with another
+ * directory id. It then counts as a different replica, so it cannot vote as if it still had its log. The zero uuid
+ * means that the directory is unknown.
  */
 export interface ReplicaKey {
   readonly id: NodeId;
@@ -44,13 +45,16 @@ export interface KRaftVersionAt {
   readonly version: number;
 }
 
-/** Where the records of an epoch begin in the log. */
+/** The offset at which the records of an epoch begin in the log. */
 export interface EpochStart {
   readonly epoch: LeaderEpoch;
   readonly startOffset: Offset;
 }
 
-/** An offset and an epoch. In a snapshot id the offset is exclusive and the epoch is that of the record before it. */
+/**
+ * An offset and an epoch. In a snapshot id, the offset is the snapshot's exclusive end, and the epoch belongs to the
+ * snapshot's last record.
+ */
 export interface OffsetAndEpoch {
   readonly offset: Offset;
   readonly epoch: LeaderEpoch;
@@ -75,7 +79,10 @@ export const INITIAL_QUORUM_STATE: QuorumState = {
 /** The content of the log when the driver opened it. All of it is durable. */
 export interface LogSummary {
   readonly logStartOffset: Offset;
-  /** The epoch of the record before `logStartOffset`, from the id of the snapshot that ends there; 0 if none. */
+  /**
+   * The epoch of the record before `logStartOffset`, or 0 if there is none. It comes from the id of the snapshot that
+   * ends at `logStartOffset`.
+   */
   readonly logStartEpoch: LeaderEpoch;
   readonly logEndOffset: Offset;
   /** The start offset of each epoch in the log, in ascending order. Epochs before `logStartOffset` may be left out. */
@@ -86,35 +93,41 @@ export interface LogSummary {
   readonly voterSets: readonly VotersAt[];
   readonly kraftVersions: readonly KRaftVersionAt[];
   /**
-   * The end of the records that an earlier process knew to be committed. If the log is damaged, this may be beyond the
-   * log's end.
+   * The end of the committed records, as an earlier run of this node knew it. If the log is damaged, this position may
+   * be beyond the log's end.
    */
   readonly committed?: OffsetAndEpoch | null;
 }
 
-/** The kraft.versions that this implementation supports: from 1 on the voters can change (KIP-853). */
+/** The kraft.versions that this implementation supports. In version 1 and later, the voter set can change (KIP-853). */
 export const SUPPORTED_KRAFT_VERSIONS = { minKRaftVersion: 0, maxKRaftVersion: 1 } as const;
 
 /** The configuration of a raft replica. The timeouts come from Kafka's `controller.quorum.*` settings. */
 export interface RaftConfig {
   readonly localKey: ReplicaKey;
-  /** This node's own endpoints, which it announces to others as the leader. */
+  /** This node's own endpoints. When it is the leader, it announces them to the other nodes. */
   readonly localEndpoints: readonly Endpoint[];
   /**
    * False for a node that is only a broker: it observes, and is never a candidate, even if its key is in the voter
    * set.
    */
   readonly canBeVoter: boolean;
-  /** The voters known before any record (controller.quorum.voters or the format step); may be empty. */
+  /**
+   * The initial voters, which apply before the log has any record. They come from controller.quorum.voters or from the
+   * format step. The list may be empty.
+   */
   readonly bootstrapVoters: readonly Voter[];
   /** The kraft.version that goes with `bootstrapVoters`: 1 when voters can change (KIP-853), 0 when static. */
   readonly bootstrapKRaftVersion: number;
   /**
-   * Whether the first leader of a static voter list writes the voters' directory ids into the log before anything else.
-   * This keeps a voter that loses its disk from voting with an empty log. All voters must support kraft.version 1.
+   * Whether the first leader of a static voter list starts by writing the voters' directory ids into the log. A voter
+   * that later loses its disk then cannot vote with an empty log. All voters must support kraft.version 1.
    */
   readonly namesVoters?: boolean;
-  /** controller.quorum.auto.join.enable: an observer that can be a voter requests to become one (KIP-1186). */
+  /**
+   * Whether an observer automatically requests to become a voter, if it can be one (controller.quorum.auto.join.enable,
+   * KIP-1186).
+   */
   readonly autoJoin?: boolean;
   /**
    * Whether this node may automatically join the given voter set now. If the function is absent, joining is allowed.
@@ -125,9 +138,15 @@ export interface RaftConfig {
    * it knows no leader.
    */
   readonly bootstrapServerIds: readonly NodeId[];
-  /** controller.quorum.election.timeout.ms; each wait adds a random part of up to the same length. */
+  /**
+   * The value of controller.quorum.election.timeout.ms. Each actual wait is a random time between one and two times
+   * this value.
+   */
   readonly electionTimeoutMs: number;
-  /** controller.quorum.fetch.timeout.ms; each wait adds up to a quarter of the election timeout. */
+  /**
+   * The value of controller.quorum.fetch.timeout.ms. Each actual wait is longer by up to a quarter of the election
+   * timeout.
+   */
   readonly fetchTimeoutMs: number;
   /** controller.quorum.election.backoff.max.ms */
   readonly electionBackoffMaxMs: number;

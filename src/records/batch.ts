@@ -1,9 +1,10 @@
 /**
- * The header of a record batch (magic 2, KIP-98), read and changed in place without copying the batch. Offset and
- * length come first, as in every Kafka log entry. The CRC covers everything from the attributes on, so a leader can
- * write the base offset and its epoch without a new CRC. Logs may still contain messages of magic 0 and 1 from before
- * Kafka 0.11. Here such a message is a batch like any other: {@link BatchView} and {@link verifyBatch} handle it, and
- * RecordCursor reads its records.
+ * The header of a record batch (magic 2, KIP-98). It is read and changed in place, without copying the batch. The
+ * offset and the length come first, as in every Kafka log entry. The CRC covers only the attributes and all bytes after
+ * them. So a leader can write the base offset and its epoch without computing a new CRC.
+ *
+ * Logs may still contain messages of magic 0 and 1, from before Kafka 0.11. This module treats such a message as a
+ * batch: {@link BatchView} and {@link verifyBatch} handle it, and RecordCursor reads its records.
  */
 
 import { ByteReader } from "../core/bytes/bytes.ts";
@@ -34,7 +35,7 @@ const BASE_SEQUENCE_AT = 53;
 export const RECORDS_COUNT_AT = 57;
 /**
  * The size of the batch header, which precedes the records. A complete message of magic 0 or 1 can be shorter than
- * this, so a valid file may end with fewer bytes.
+ * this, so the last entry of a valid file may be shorter too.
  */
 export const BATCH_HEADER_BYTES = 61;
 /** The size of the offset and length fields at the start of a batch. `batchLength` does not include them. */
@@ -65,13 +66,13 @@ export type TimestampType = "CreateTime" | "LogAppendTime";
  * INVALID_RECORD for "old magic", "value out of range" and "counts differ", and CORRUPT_MESSAGE for the rest.
  */
 export type BatchFault =
-  /** Fewer bytes remain than the batch's declared length, or than the size of a header. */
+  /** The remaining bytes are too few for a header, or too few for the length that the batch declares. */
   | "truncated"
   /** The length is smaller than the header. */
   | "length below header"
   /** The batch is larger than the caller allows. */
   | "too large"
-  /** A message of magic 0 or 1, which Kafka 4 refuses from producers, too (KIP-724). */
+  /** The bytes are a message of magic 0 or 1. Like Kafka 4, Sluice rejects such messages from producers (KIP-724). */
   | "old magic"
   | "bad magic"
   | "crc mismatch"
@@ -90,8 +91,8 @@ export interface VerifyOptions {
   readonly end?: number;
   /**
    * Whether the batch comes from a producer. It must then have magic 2, offsets without gaps, at least one record and
-   * no unknown attributes. For a batch in a log, a correct checksum is enough, because Kafka serves such a batch
-   * whatever else it contains.
+   * no unknown attributes. A batch in a log needs only a correct checksum, because Kafka serves such a batch regardless
+   * of its content.
    */
   readonly fromProducer?: boolean;
   /** Set it to false to skip the checksum, for bytes that were already verified. */
@@ -269,8 +270,8 @@ export function writeCrc(bytes: Uint8Array, at: number): void {
 }
 
 /**
- * The fields of a batch header, read from the bytes on each access. Valid only after {@link checkFrame} returned
- * null. A message of magic 0 or 1 appears as a batch of one record without epoch and producer.
+ * The fields of a batch header, read from the bytes on each access. The view is valid only after {@link checkFrame} has
+ * returned null. A message of magic 0 or 1 appears as a batch that has one record, no epoch and no producer.
  */
 export class BatchView {
   /** The bytes that hold the batch. */
@@ -309,8 +310,8 @@ export class BatchView {
     return this.bytes[this.at + MAGIC_AT]! < BATCH_MAGIC;
   }
   /**
-   * True for a compressed message, which wraps other messages. Its header has neither their count nor their first
-   * offset.
+   * True for a compressed old-format message, which wraps other messages. Its header contains neither the number of
+   * inner messages nor the offset of the first one.
    */
   get isWrapper(): boolean {
     return this.isMessage && this.compressionId !== 0;
@@ -395,8 +396,8 @@ export class BatchView {
     return this.isMessage ? 1 : int32(this.bytes, this.at + RECORDS_COUNT_AT);
   }
   /**
-   * A view of the records, compressed according to the attributes. For an old-format message, it is the bytes of the
-   * messages that RecordCursor reads.
+   * A view of the records, compressed as the attributes specify. For an old-format wrapper, this is the compressed
+   * inner messages. For any other old-format message, it is the whole message. RecordCursor reads both.
    */
   get payload(): Uint8Array {
     if (this.isMessage) return this.isWrapper ? wrappedMessages(this.view) : this.view;
@@ -413,7 +414,10 @@ export class BatchView {
  * verifyBatch} for unverified bytes. Allocates nothing per batch.
  */
 export class BatchCursor extends BatchView {
-  /** Why the iteration stopped before the end of the range. Null during the iteration, and if it reached the end. */
+  /**
+   * The reason why the iteration stopped before the end of the range. Null while the iteration runs, and null if it
+   * reached the end.
+   */
   fault: BatchFault | null = null;
   /** The start of the next batch; after the iteration, the end of the last complete batch. */
   nextAt: number;

@@ -36,7 +36,7 @@ export interface BatchOptions {
   readonly deleteHorizonMs?: number;
 }
 
-/** A record to append; its offset follows from the order or is passed separately. */
+/** A record to append. It gets the next offset, unless the caller passes an offset separately. */
 export interface RecordToAppend {
   readonly timestamp: Long;
   readonly key: Uint8Array | null;
@@ -76,8 +76,8 @@ function varlongBytes(value: Long): number {
 }
 
 /**
- * Collects records and builds the batch. Offsets are consecutive from the base offset, unless the caller passes
- * explicit offsets, which may leave gaps as in compaction. Reusable after {@link reset}.
+ * Collects records and builds the batch. By default, offsets are consecutive from the base offset. The caller may
+ * instead pass explicit offsets with gaps, as compaction does. The builder can be reused after {@link reset}.
  */
 export class BatchBuilder {
   #options: BatchOptions;
@@ -132,7 +132,7 @@ export class BatchBuilder {
     return this.#count;
   }
 
-  /** The size of the batch so far if it were not compressed, header included. */
+  /** The current size of the batch without compression, including the header. */
   get uncompressedBytes(): number {
     return this.#records.position;
   }

@@ -66,8 +66,8 @@ export function wrappedMessages(wrapper: Uint8Array): Uint8Array {
 }
 
 /**
- * The start of an LZ4 frame's header, after its magic. The header checksum covers the bytes from here up to the
- * checksum.
+ * The position of an LZ4 frame's header, which follows the magic number. The header checksum covers all header bytes
+ * that precede it, starting at this position.
  */
 const LZ4_HEADER_AT = 4;
 

@@ -1,4 +1,4 @@
-/** Converts the records of messages of magic 0 and 1 to a batch of magic 2, which all readers use. */
+/** Converts old-format messages (magic 0 and 1) to a batch of magic 2, the format that all readers use. */
 
 import { DecodeError } from "../core/errors.ts";
 import { BatchCursor, BatchView } from "./batch.ts";

@@ -52,9 +52,9 @@ export interface RecordsOptions {
 
 /**
  * Iterates over the records of a batch. The getters return views of the current record in the decompressed payload;
- * only these views are allocated. If the payload is malformed, the constructor throws DecompressError or {@link next}
- * throws {@link DecodeError}. That can happen despite a correct CRC, which only proves that the batch arrived as it was
- * sent.
+ * nothing else is allocated. If the payload is malformed, the constructor throws DecompressError, or {@link next}
+ * throws {@link DecodeError}. A payload can be malformed despite a correct CRC, because the CRC only proves that the
+ * batch arrived as it was sent.
  */
 export class RecordCursor {
   offset = -1;
@@ -63,11 +63,11 @@ export class RecordCursor {
   /** The decompressed records. */
   readonly payload: Uint8Array;
   /**
-   * The position of the current record's key length in {@link payload}. From here on, the record has no deltas, so its
-   * bytes can be copied to another batch.
+   * The position in {@link payload} of the current record's key length field. The rest of the record contains no
+   * deltas, so it can be copied unchanged to another batch.
    */
   bodyAt = 0;
-  /** Where in {@link payload} the current record ends. */
+  /** The end position of the current record in {@link payload}. */
   endAt = 0;
 
   #keyAt = 0;
@@ -172,7 +172,10 @@ export class RecordCursor {
     return this.#keyAt + Math.max(0, this.#keyLength);
   }
 
-  /** Where in {@link payload} the value begins, which saves the view of {@link value}. */
+  /**
+   * The start position of the value in {@link payload}. Lets callers read the value without allocating the
+   * {@link value} view.
+   */
   get valueAt(): number {
     return this.#valueAt;
   }
@@ -238,7 +241,8 @@ export class RecordCursor {
     const reader = this.#reader;
     const count = reader.readVarint();
     this.#headersAt = reader.position;
-    // Each header takes at least two bytes, so the record's size limits the header count and the loop.
+    // Each header takes at least two bytes, so the record's size limits the number of headers. This check keeps the
+    // loop over the headers short.
     if (count < 0 || count * 2 > this.endAt - reader.position) {
       this.#fail(`${count} headers do not fit in their record`);
     }

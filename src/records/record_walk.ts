@@ -1,6 +1,6 @@
 /**
- * Validates the records of a batch from a producer against the batch's header. It reads lengths and deltas only and
- * is optimised for speed, because every produced record passes through it.
+ * Checks that the records of a producer's batch match the batch's header. The check reads only lengths and deltas. It
+ * is optimised for speed, because it runs for every produced record.
  */
 
 import { DecodeError } from "../core/errors.ts";
@@ -55,8 +55,8 @@ export class RecordWalk {
     let least = this.minTimestampDelta;
     let most = this.maxTimestampDelta;
     let at = this.#at;
-    // Reads bytes directly, which is five times as fast as a reader. No bounds check is needed: bytes beyond the end
-    // read as undefined, and the final position then fails to match the end of the payload.
+    // Reads the bytes directly, which is five times as fast as using a reader. No bounds check is needed. A byte beyond
+    // the end reads as undefined, so the final position will not match the end of the payload.
     for (let index = this.#passed; index < count; index++) {
       const start = at;
       let byte = payload[at++]!;
@@ -107,8 +107,8 @@ export class RecordWalk {
 }
 
 /**
- * Yields the `count` records of a payload. Throws {@link DecodeError} for the malformed payloads that
- * {@link RecordWalk} rejects.
+ * Yields the `count` records of a payload. Throws {@link DecodeError} if the payload is malformed, by the same rules as
+ * {@link RecordWalk}.
  */
 export function* eachRecord(payload: Uint8Array, count: number): Generator<PassedRecord> {
   let at = 0;
@@ -150,16 +150,17 @@ function passRecord(
   return { index, timestampDelta, offsetDelta, hasKey: keyLength >= 0, bodyAt, endAt, sizeBytes: length };
 }
 
-/** Moves past a key or value of `length` bytes, -1 for null; false when the length is invalid. */
+/** Skips a key or value of `length` bytes. A length of -1 means null. Returns false if the length is invalid. */
 function skipNullable(reader: VarintReader, length: number): boolean {
   reader.position += Math.max(0, length);
   return length >= -1;
 }
 
-/** Moves past the headers of a record that ends at `end`; false when they do not fit. */
+/** Skips the headers of a record that ends at `end`. Returns false if the headers do not fit in the record. */
 function skipHeaders(reader: VarintReader, end: number): boolean {
   const count = reader.readVarint();
-  // Each header takes at least two bytes, so the record's size limits the header count and the loop.
+  // Each header takes at least two bytes, so the record's size limits the number of headers. This check keeps the loop
+  // over the headers short.
   if (count < 0 || count * 2 > end - reader.position) return false;
   for (let left = count; left > 0; left--) {
     const keyLength = reader.readVarint();

@@ -1,4 +1,4 @@
-/** Rewrites a batch that cannot be stored as the producer sent it: with another codec, or with other offsets. */
+/** Rewrites a batch with another codec or other offsets, if it cannot be stored as the producer sent it. */
 
 import { addLongs } from "../core/bytes/long.ts";
 import { ATTRIBUTES_AT, BATCH_HEADER_BYTES, type BatchView, setBatchLength } from "./batch.ts";

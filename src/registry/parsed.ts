@@ -10,7 +10,10 @@ import type { SchemaReference, StoredSchema } from "./records.ts";
 import type { RegistryState } from "./state.ts";
 import { contextOf, subjectSeenFrom } from "./subjects.ts";
 
-/** How many schemas a schema may refer to, directly or indirectly, and the limit for their total text length. */
+/**
+ * The limits on the schemas that one schema refers to, directly or indirectly: their number and their total text
+ * length.
+ */
 const MAX_REFERENCES = 1_000;
 const MAX_REFERENCED_LENGTH = 8_388_608;
 /** How long an unused parsed schema stays in memory, in milliseconds. */
@@ -29,8 +32,8 @@ export class ParsedSchemas {
   }
 
   /**
-   * Returns the cached `FencedSchema` for a stored schema, or creates it. Parsing may still fail later, if the schema
-   * was imported from another registry.
+   * Returns the cached `FencedSchema` for a stored schema, and creates it if necessary. A schema that was imported from
+   * another registry may still fail to parse later.
    */
   stored(schema: StoredSchema, state: RegistryState): FencedSchema {
     const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");

@@ -81,7 +81,7 @@ export interface RegistryConfig {
   readonly overrideRuleSet?: RuleSet;
 }
 
-/** The content of a record; a value of null deletes it. A subject of null means the whole registry. */
+/** The content of a registry record. A null value marks a deletion. A null subject means the whole registry. */
 export type RegistryRecord =
   | {
     readonly type: "SCHEMA";
@@ -103,8 +103,8 @@ export type RegistryRecord =
   | { readonly type: "CLEAR_SUBJECT"; readonly subject: string | null; readonly value: object | null }
   | { readonly type: "CONTEXT"; readonly context: string; readonly value: object | null }
   /**
-   * Confluent's registry ignores this record. Sluice stores in it the highest id ever assigned in each context, because
-   * a schema may be deleted while data still refer to its id.
+   * Confluent's registry ignores this record. Sluice uses it to store the highest id ever assigned in each context.
+   * That is needed because data may still refer to the id of a deleted schema.
    */
   | { readonly type: "NOOP"; readonly value: { readonly maxIds: Readonly<Record<string, number>> } | null };
 

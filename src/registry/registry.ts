@@ -58,8 +58,8 @@ const CHANGE_TIMEOUT_MS = 30_000;
 /** The back-off between write attempts, which fail when nodes fence each other. */
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
 /**
- * After being fenced, a node waits an extra random time of up to this multiple of its attempt's duration. This gives
- * the other node time to finish its own attempt.
+ * After being fenced, a node waits for an extra random time, so that the other node can finish its attempt. The maximum
+ * wait is this factor times the duration of the failed attempt.
  */
 const TURNS_TO_WAIT = 4;
 
@@ -75,8 +75,8 @@ export class Registry {
   }
 
   /**
-   * Returns the state in memory, without a request to a broker. This is enough for data that never change, such as the
-   * schema of an id.
+   * Returns the state in memory, without a request to a broker. This is enough for facts that never change, such as
+   * which schema an id refers to.
    */
   get known(): Basis {
     const { topic, logger, defaultLevel, isStrict, maxBytes } = this.#parts;
@@ -107,7 +107,7 @@ export class Registry {
     this.#parts.fence.close();
   }
 
-  /** Returns the newest state. While no broker responds, returns the state that was last read. */
+  /** Returns the newest state. If no broker responds, returns the state that was last read. */
   async newest(): Promise<Basis> {
     try {
       await this.#parts.topic.read();

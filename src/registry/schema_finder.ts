@@ -1,6 +1,6 @@
 /**
- * Finds the schemas of records. Defines the interface that commands, REST and the dashboard use, and the lookup in a
- * known registry state.
+ * Finds the schemas of records. Defines the look-up interface for commands, the REST API and the dashboard. Also
+ * implements the look-up for a known registry state.
  */
 
 import type { SchemaType } from "../schemas/schema.ts";
@@ -19,7 +19,10 @@ export interface SchemaBody {
 }
 
 export interface SchemaFinder {
-  /** The schema that a record refers to; null when it is unknown. Rejects when it cannot be read. */
+  /**
+   * Finds the schema that a record refers to. Resolves with null if the schema is unknown, and rejects if it cannot be
+   * read.
+   */
   find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
   /** The newest version of a subject; null when there is none. */
   newest(subject: string): Promise<FoundSchema | null>;

@@ -158,8 +158,8 @@ export class RegistryState {
   }
 
   /**
-   * The current or former id of a schema in a context. A former id is never given to another schema, because data may
-   * still refer to it.
+   * Returns the id that a schema has, or once had, in a context. A former id is never given to another schema, because
+   * data may still refer to it.
    */
   idOf(content: Content, context: string): number | undefined {
     const found = this.#contexts.get(context);
@@ -175,8 +175,8 @@ export class RegistryState {
   }
 
   /**
-   * A record with the highest id of each context. It is needed because compaction removes deleted and replaced schemas,
-   * which leaves no trace that their ids were used.
+   * A record with the highest id of each context. Without it, used ids would be forgotten, because compaction removes
+   * deleted and replaced schemas.
    */
   get usedIds(): RegistryRecord {
     const maxIds = Object.fromEntries([...this.#contexts].map(([name, { maxId }]) => [name, maxId]));
@@ -215,8 +215,8 @@ export class RegistryState {
   }
 
   /**
-   * Returns the effective settings of a subject: its own, else its context's, else the global ones. The compatibility
-   * level is inherited separately, from the first of these three that sets one.
+   * Returns the effective settings of a subject. The first settings found apply, in this order: the subject's, its
+   * context's, the global ones. The compatibility level is looked up separately, in the same order.
    */
   configFor(subject: string): RegistryConfig | null {
     const [config, ...wider] = inScope(this.#configs, subject);
@@ -237,7 +237,7 @@ export class RegistryState {
       : inScope(this.#modes, subject)[0] ?? "READWRITE";
   }
 
-  /** Returns the names that have a mode of their own in `context`: its subjects, and the context itself. */
+  /** Returns the subjects in `context` that have their own mode. Also includes the context itself if it has a mode. */
   withModesIn(context: string): (string | null)[] {
     return [...this.#modes.keys()].filter((one) => contextOf(one ?? "") === context);
   }
@@ -295,8 +295,8 @@ export class RegistryState {
     const same = byId.get(schema.id)!.filter((one) => one !== schema);
     if (same.length > 0) byId.set(schema.id, same);
     else byId.delete(schema.id);
-    // Forgets the id of a removed schema that has references. The referenced schemas may now be replaced, and the same
-    // text would then be a different schema that needs a new id.
+    // Forgets the id of a removed schema if the schema has references. The referenced schemas can now be replaced. The
+    // same text would then describe a different schema, which needs a new id.
     if (same.length === 0 && schema.references.length > 0 && idOf.get(contentKey(schema)) === schema.id) {
       idOf.delete(contentKey(schema));
     }

@@ -1,6 +1,6 @@
 /**
- * Subjects and the contexts that they are in: `:.team:orders-value` is the subject "orders-value" of the context
- * ".team", and a name without colons belongs to the default context.
+ * Subjects and their contexts. For example, `:.team:orders-value` is the subject "orders-value" in the context ".team".
+ * A name without colons belongs to the default context.
  */
 
 export const DEFAULT_CONTEXT = ".";
@@ -37,8 +37,8 @@ export function contextOf(subject: string): string {
 }
 
 /**
- * Resolves the subject of a reference made by a schema in `context`. A subject without an explicit context belongs to
- * `context`.
+ * Resolves the subject that a reference names. `context` is the context of the referring schema, and applies if the
+ * subject has no explicit context.
  */
 export function subjectSeenFrom(context: string, subject: string): string {
   const parsed = parseSubject(subject);
@@ -51,7 +51,7 @@ export function isValidSubject(subject: string): boolean {
   return !/[\x00-\x1f\x7f-\x9f]/.test(subject) && !/^__(?:GLOBAL|EMPTY)$/.test(parseSubject(subject).name);
 }
 
-/** The topic whose records a subject describes: its name without `-key` or `-value`. */
+/** Returns the topic that a subject belongs to. This is the subject's name without the suffix `-key` or `-value`. */
 export function topicOf(subject: string): string {
   return parseSubject(subject).name.replace(/-(?:key|value)$/, "");
 }

@@ -1,10 +1,10 @@
 /**
- * Reads and writes the topic `_schemas`. Its only partition is read to the end for each request that needs the latest
- * state. Writes use transactions.
+ * Reads and writes the topic `_schemas`, which has one partition. Each request that needs the latest state reads that
+ * partition to its end. Writes use transactions.
  *
- * All nodes share one transactional id. A node that initializes the id fences the previous owner and aborts its open
- * transaction (KIP-98). The node then reads all records and decides what to write. Its commit succeeds only if it still
- * owns the id. This serializes the writes of all nodes without a leader.
+ * All nodes share one transactional id. A node that initializes the id fences the previous owner and aborts that
+ * owner's open transaction (KIP-98). The node then reads all records and decides what to write. The commit succeeds
+ * only if the node still owns the id. This serializes the writes of all nodes without a leader.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -53,7 +53,7 @@ export class SchemasTopic {
   readonly #reads = new SharedRuns(() => this.#readToEnd());
   /** The offset of the last record that this node wrote, and whether that record has been read back. */
   #written: { readonly offset: number; isRead: boolean } | null = null;
-  /** The producer of this node, until another node fences it. */
+  /** This node's producer. It is kept until another node fences it. */
   #writer: Writer | null = null;
 
   constructor(parts: TopicParts) {
@@ -98,9 +98,9 @@ export class SchemasTopic {
   }
 
   /**
-   * Takes write access: fences the other nodes, unless this node already has a producer, and reads the topic to its
-   * end. The returned `write` stores records in one transaction. It fails if another node has fenced this node in the
-   * meantime.
+   * Takes write access. If this node has no producer yet, it first fences the other nodes. It then reads the topic to
+   * its end. The returned `write` function stores records in one transaction, and fails if another node has fenced this
+   * node in the meantime.
    */
   async take(): Promise<{ write(records: readonly RegistryRecord[]): Promise<void> }> {
     const writer = this.#writer ??= await this.#newWriter();

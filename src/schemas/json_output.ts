@@ -13,7 +13,7 @@ import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 
 const QUOTE = 0x22;
-/** Marks a JSON string as the digits of a bigint. Real data cannot contain it: it has no UTF-8 encoding. */
+/** Marks a JSON string as the digits of a bigint. Real data never contains this mark, as it has no UTF-8 form. */
 const BIGINT = "\ud800";
 
 /** A warning about data that could still be decoded. */
@@ -26,8 +26,8 @@ export interface Remark {
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
-   * How the output is used. "text": it is shown as JSON. "value": {@link decodeValue} parses it, so 64-bit integers are
-   * written as numbers or marked as bigints. "check": the data is only validated, and the output is discarded.
+   * The purpose of the output. With "text", it is shown as JSON. With "value", {@link decodeValue} parses it, so 64-bit
+   * integers are written as numbers or marked as bigints. With "check", it is discarded after validation.
    */
   purpose: "text" | "value" | "check" = "text";
   /** The size limit for the JSON of one key or value, in bytes. */
@@ -52,7 +52,7 @@ export class JsonOutput extends ByteWriter {
     }
   }
 
-  /** Enters a field or item in the error path, after checking the size limit. Call `path.leave` to leave it. */
+  /** Checks the size limit, then adds a field or item to the error path. Call `path.leave` to remove it. */
   enter(step: string | number): void {
     this.#checkSize();
     this.path.enter(step);

@@ -14,8 +14,8 @@ export type Inspection =
   | { readonly problem: string; readonly isAtLimit: boolean };
 
 /**
- * A schema request. If `name` is set, it looks up that schema id or GUID. Otherwise, if `text` is set, it registers
- * that schema under `subject`. Otherwise it gets the newest version of `subject`.
+ * A schema request. If `name` is set, it looks up that schema id or GUID. If `text` is set instead, it registers that
+ * schema under `subject`. If neither is set, it gets the newest version of `subject`.
  */
 export interface SchemaQuestion {
   readonly subject: string;

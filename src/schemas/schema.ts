@@ -7,10 +7,10 @@ import type { EditTags } from "./tags.ts";
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
-/** The maximum JSON size of one key or value. Without it, a few bytes could decode to any number of values. */
+/** The maximum JSON size of one key or value. It is needed because a few bytes can encode any number of values. */
 export const MAX_JSON_BYTES = 64 * 1024 * 1024;
 
-/** An invalid schema, or data that do not match it. The message says what is wrong and what was expected. */
+/** A schema is invalid, or data do not match their schema. The message says what is wrong and what was expected. */
 export class SchemaError extends Error {
   override readonly name = "SchemaError";
 }
@@ -34,7 +34,7 @@ export interface Incompatibility {
 export interface SchemaSource {
   readonly type: SchemaType;
   readonly text: string;
-  /** The texts of all schemas that this schema needs, by name, each before the schemas that use it. */
+  /** The texts of all schemas that this schema needs, by name. Each comes before the schemas that use it. */
   readonly references: readonly (readonly [name: string, text: string])[];
 }
 
@@ -59,7 +59,7 @@ export interface Schema<Model = unknown> {
   recordNameIn?(data: Uint8Array): string;
   /** The names of the fields of a record, or of the first message. */
   readonly fieldNames: readonly string[];
-  /** A defect that leaves the schema usable, but for which a registry may reject it. Null if there is none. */
+  /** A defect that does not make the schema unusable. A registry may still reject the schema. Null if none. */
   readonly flaw?: string | null;
   /** Calls `edit` for each record and field, and returns the canonical text with the new tags. */
   withTags(edit: EditTags): string;
@@ -72,15 +72,15 @@ export interface Schema<Model = unknown> {
   /** Encodes a JSON text as record data, without the schema id prefix. Throws {@link SchemaError}. */
   encode(json: string): Uint8Array;
   /**
-   * For Protobuf: returns a function like {@link encode} for the message type named `message`, with or without its
-   * package. Throws {@link SchemaError} if the schema has no such message.
+   * For Protobuf: returns a function like {@link encode} for the message type `message`. The name may omit the package.
+   * Throws {@link SchemaError} if the schema has no such message.
    */
   encoderOf?(message: string): (json: string) => Uint8Array;
 }
 
 /**
- * Parses a schema. `references` has the texts of all schemas that it needs, directly or indirectly, by reference name,
- * each before the schemas that use it. Throws {@link SchemaError}.
+ * Parses a schema. `references` maps reference names to the texts of all schemas that it needs, directly or indirectly.
+ * Each text comes before the schemas that use it. Throws {@link SchemaError}.
  */
 export type ParseSchema = (text: string, references: ReadonlyMap<string, string>) => Schema;
 

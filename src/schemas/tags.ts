@@ -1,6 +1,6 @@
 /** Tags on records and fields. They are part of a schema's text; rules and users rely on them. */
 
-/** A record or a field, as clients of a registry name it. */
+/** The name by which registry clients identify a record or a field. */
 export interface EntityName {
   readonly path: string;
   readonly type: "sr_record" | "sr_field";

@@ -1,6 +1,6 @@
 /**
- * Confluent's wire format: a schema id before the key or value, or in a header of the record. For Protobuf, the message
- * indexes follow the id in both cases.
+ * Confluent's wire format. The schema id is either a prefix of the key or value, or in a record header. For Protobuf,
+ * the message indexes follow the id in both cases.
  */
 
 import { ByteReader, concatenate } from "../core/bytes/bytes.ts";
@@ -10,7 +10,7 @@ import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
 /** The parts of a record that can have a schema. */
 export type RecordPart = "key" | "value";
 
-/** Either the id of a schema in its registry, or its GUID, which is the same in all registries. */
+/** A schema's id or its GUID. An id is valid in one registry, but a GUID is the same in all registries. */
 export type SchemaName = number | string;
 
 /** A key or value that was written with a schema. */
@@ -33,8 +33,8 @@ const GUID_BYTES = 17;
 export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
 /**
- * Splits a key or value into its schema id and its data. The id is in a header or before the data; returns null if
- * there is none. False positives are possible, because any data that starts with the byte 0 or 1 can look like an id.
+ * Splits a key or value into its schema id and its data. The id is in a header or before the data. Returns null if
+ * there is no id. False positives are possible, because any data that starts with the byte 0 or 1 can look like an id.
  */
 export function schemaDataOf(
   part: RecordPart,
@@ -91,7 +91,7 @@ export function withId(id: number, data: Uint8Array): Uint8Array {
   return concatenate([Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id), data]);
 }
 
-/** Returns the data as programs without a registry write it. For Protobuf, this removes the message indexes. */
+/** Returns the data in the format of programs that use no registry. For Protobuf, removes the message indexes. */
 export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
   if (type !== "PROTOBUF") return data;
   const reader = new ByteReader(data);

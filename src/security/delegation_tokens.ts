@@ -8,7 +8,10 @@ export function tokenHmac(secret: string, tokenId: string): Uint8Array {
   return new Uint8Array(createHmac("sha512", secret).update(tokenId).digest());
 }
 
-/** Whether a principal may create and list delegation tokens. It must be authenticated, and not by a token. */
+/**
+ * Whether a principal may create and list delegation tokens. The principal must be authenticated, but must not have
+ * logged in with a token.
+ */
 export function mayHaveTokens(principal: Principal): boolean {
   return principal.isByToken !== true && principalText(principal) !== principalText(ANONYMOUS);
 }

@@ -3,7 +3,7 @@ export interface Principal {
   /** The principal type, which is "User" for every client that connects through a listener. */
   readonly type: string;
   readonly name: string;
-  /** Whether the login used a delegation token, which cannot create other tokens (KIP-48). */
+  /** Whether the client logged in with a delegation token. Such a client cannot create other tokens (KIP-48). */
   readonly isByToken?: boolean;
 }
 

@@ -144,7 +144,7 @@ function opensslName(suite: string): string {
     .replace(/^CHACHA20_POLY1305.*/, "CHACHA20_POLY1305")
     .replace(/^AES_(128|256)_GCM_/, "AES$1_GCM_")
     .replace(/^AES_(128|256)_CBC_/, "AES$1_");
-  // OpenSSL's names omit the key exchange only when it is RSA.
+  // OpenSSL's names include the key exchange, unless it is RSA.
   return (exchange === "RSA" ? cipher : `${exchange}_${cipher}`).replaceAll("_", "-");
 }
 

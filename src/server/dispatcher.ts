@@ -43,7 +43,7 @@ export interface Dispatched {
 /** The connection that a request came from, and the shared event loop. */
 export interface Origin {
   readonly connection: ConnectionInfo;
-  /** When the last byte of the request was read, in monotonic milliseconds. */
+  /** The time at which the last byte of the request was read, in monotonic milliseconds. */
   readonly receivedMs: number;
   readonly loop: Loop;
 }
@@ -101,8 +101,8 @@ function callHandler(body: unknown, called: Called): unknown {
   try {
     let result = handle(body, context);
     if (isSteps(result)) {
-      // With overlap "same", the connection's next request is held back until the handler's steps are done. After its
-      // steps, the handler only waits.
+      // If `overlap` is "same", the connection's next request is held back until the handler's steps are done. The next
+      // request may start after that, because the handler then only waits.
       result = overlap === "same"
         ? runWithRequest(result, called)
         : runSteps(result, { loop, what: api.name });

@@ -46,8 +46,8 @@ export interface ConnectionInfo {
   mute(durationMs: number): void;
   /**
    * Calls `task` once when the connection closes, or immediately if it is already closed. Returns a function that
-   * cancels the task. Call it when the request is done, or the task keeps the request in memory until the connection
-   * closes.
+   * cancels the task. Call that function when the request is done. Otherwise the task keeps the request in memory until
+   * the connection closes.
    */
   onClose(task: () => void): () => void;
 }
@@ -58,7 +58,7 @@ export interface RequestContext {
   readonly correlationId: number;
   readonly clientId: string | null;
   readonly connection: ConnectionInfo;
-  /** When the last byte of the request was read, in monotonic milliseconds. */
+  /** The time at which the last byte of the request was read, in monotonic milliseconds. */
   readonly receivedMs: number;
 }
 
@@ -69,8 +69,8 @@ export const NO_RESPONSE = Symbol("no response");
 type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
- * Handles one request. It returns the response, a promise of it, or steps between which other requests run. Steps may
- * also end with a promise.
+ * Handles one request. The handler returns the response, a promise of the response, or a generator of steps. Other
+ * requests run between the steps. The last step may also return a promise.
  *
  * The record batches of a Produce request are views of the receive buffer, which the next read overwrites. They are
  * valid until the handler returns or first awaits. If the handler's {@link Overlap} is "same", they stay valid until
@@ -103,7 +103,8 @@ export interface Handler {
   readonly advertisedMin: number;
   readonly overlap: Overlap;
   /**
-   * Whether ApiVersions lists the API only for Sluice's own clients, because Kafka does not serve it on this listener.
+   * Whether ApiVersions lists the API only for Sluice's own clients. That applies to APIs that Kafka does not serve on
+   * this listener.
    */
   readonly isOwn: boolean;
   // deno-lint-ignore no-explicit-any -- each entry's own types are checked where it is made, in handler()

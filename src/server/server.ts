@@ -156,7 +156,10 @@ export class Server {
     return [...this.#connections].filter(({ listener }) => !this.#unlimited.has(listener));
   }
 
-  /** Closes a listener. Its connections stay open, unless `ends` is set: then they close after their last response. */
+  /**
+   * Closes a listener. Its connections stay open by default. If `ends` is set, each connection closes after its last
+   * response.
+   */
   unbind(name: string, { ends }: { readonly ends: boolean }): void {
     this.#listeners.get(name)?.close();
     this.#listeners.delete(name);

@@ -8,15 +8,15 @@ import type { Api } from "../protocol/schema.ts";
 
 /** The timestamps of a request, in monotonic milliseconds. */
 export interface RequestTimes {
-  /** When the last byte of the request was read. */
+  /** The time at which the last byte of the request was read. */
   readonly receivedMs: number;
   /** When the handler was called. */
   readonly startedMs: number;
-  /** When the handler returned, with a response or a promise. */
+  /** The time at which the handler returned a response or a promise. */
   readonly handledMs: number;
   /** When the response was ready. */
   readonly readyMs: number;
-  /** When the response reached the head of the queue and its encoding began. */
+  /** The time at which the response reached the head of the queue and its encoding began. */
   readonly encodedMs: number;
 }
 

@@ -1,4 +1,4 @@
-/** Runs a topology without a broker: with one partition of each topic, and a clock that the caller sets. */
+/** Runs a topology without a broker. Each topic has one partition, and the caller sets the clock. */
 
 import { Deque } from "../core/collections/deque.ts";
 import { GlobalTables } from "./task/global_tables.ts";
@@ -10,7 +10,10 @@ export interface LocalRunOptions {
   readonly wallMs: number;
   /** Called with a copy of every record that a task writes, also to internal topics. */
   written(topic: string, record: SinkRecord): void;
-  /** Called when a record fails. If it returns, the run continues with the next record; if it throws, the run ends. */
+  /**
+   * Called when a record fails. If the callback returns, the run continues with the next record. If it throws, the run
+   * ends.
+   */
   failed(failure: Failure): void;
   late?(late: LateRecord): void;
   warn?(problem: RecordProblem): void;

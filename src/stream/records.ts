@@ -28,8 +28,8 @@ export function copyOfRecord<R extends Pick<SourceRecord, "key" | "value" | "hea
 }
 
 /**
- * Like {@link copyOfRecord}, for a record that may be a view. The fields are listed explicitly, because a spread would
- * skip the view's getters.
+ * Like {@link copyOfRecord}, for a record that may be a view. The fields are listed explicitly, because the spread
+ * operator would skip the view's getters.
  */
 export function ownedRecord({ offset, timestamp, key, value, headers }: SourceRecord): SourceRecord {
   return copyOfRecord({ offset, timestamp, key, value, headers });

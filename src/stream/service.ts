@@ -44,7 +44,7 @@ export interface StoreRow<V, K> {
   readonly key: K;
   readonly value: V;
   readonly timestamp: number;
-  /** The instance that has the row, and its task's partition. */
+  /** The instance that holds the row, and the partition of the task that owns the row. */
   readonly instance: string;
   readonly partition: number;
 }
@@ -66,8 +66,8 @@ export interface QueriedStore<V, K> {
   /** Returns the rows with keys from `from` to `to`, both inclusive, sorted by the bytes of their keys. */
   range(options?: { readonly from?: K; readonly to?: K; readonly limit?: number }): Promise<StoreRow<V, K>[]>;
   /**
-   * The windows that start in a time range, or the sessions that end in it. Covers one key, or all keys if `key` is
-   * omitted.
+   * Returns the windows that start in a time range. For sessions, returns those that end in the range. The query covers
+   * one key, or all keys if `key` is omitted.
    */
   windows(
     options?: {
@@ -84,7 +84,7 @@ export interface QueriedStore<V, K> {
 export interface RunningStream {
   readonly state: StreamState;
   readonly tasks: readonly string[];
-  /** How many records have come too late for this instance. */
+  /** The number of late records that this instance has received. */
   readonly lateRecords: number;
   /** Adds a listener for `event`. Returns a function that removes the listener. */
   on<Name extends keyof StreamEvents>(event: Name, listener: (value: StreamEvents[Name]) => void): () => void;

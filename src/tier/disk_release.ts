@@ -1,6 +1,6 @@
 /**
- * Deletes local segments that local retention has expired. It first checks that remote storage still has them: if an
- * object has disappeared since the last listing, the local segment is the only copy.
+ * Deletes local segments that have exceeded the local retention. Before that, checks that remote storage still has
+ * them. If an object has disappeared since the last listing, the local segment is the only copy.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -29,8 +29,8 @@ export class DiskRelease {
   }
 
   /**
-   * Raises the local log start offset toward `offset`, as far as the stored segments are confirmed. Does nothing while
-   * an earlier call is running.
+   * Raises the local log start offset toward `offset`. Stops at the first segment that is not confirmed to be in the
+   * store. Does nothing while an earlier call is running.
    */
   async run(log: PartitionLog, inForce: readonly SegmentInForce[], offset: number): Promise<void> {
     if (this.#isRunning) return;

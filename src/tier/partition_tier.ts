@@ -1,6 +1,6 @@
 /**
- * The closed segments of a partition in a store, as its leader knows them. README.md in this folder explains the order
- * of durable writes, and why a new leader finds all segments.
+ * The leader's view of a partition's closed segments in remote storage. README.md in this folder explains the order of
+ * durable writes, and why a new leader finds all segments.
  */
 
 import type { NodeId } from "../core/ids.ts";
@@ -69,8 +69,8 @@ export interface TierOwner {
   /** Whether this broker is certain that it still leads the partition. */
   readonly isLeader: () => boolean;
   /**
-   * Whether remote storage was turned on while this broker led the partition. If so, no records can be missing from the
-   * store, because any earlier content was abandoned.
+   * Whether remote storage was turned on while this broker led the partition. In that case, any earlier content of the
+   * store was abandoned. So no records can count as missing from the store.
    */
   readonly isNew: boolean;
   /** True if the log is empty although the partition has had a leader before. The disk may then have been lost. */
@@ -86,7 +86,7 @@ export interface TierOwner {
 
 export class PartitionTier {
   readonly reads: TieredReads;
-  /** Why the last task of this partition failed; null when it succeeded. */
+  /** The reason why the last task of this partition failed. Null if it succeeded. */
   #failure: string | null = null;
   /** The last damage description that was logged, so that it is not logged again. */
   #reported: string | null = null;
@@ -106,7 +106,7 @@ export class PartitionTier {
   #ledFrom: number;
   /** Stored records below this offset are ignored, because they were abandoned when remote storage was turned off. */
   readonly #givenUpTo: number;
-  /** The valid offset ranges of the stored segments, without the segments that lie before the start offset. */
+  /** The valid offset ranges of the stored segments. Segments before the start offset are excluded. */
   #inForce: readonly SegmentInForce[] = [];
   #endOffset = -1;
   #isLoaded = false;
@@ -233,7 +233,7 @@ export class PartitionTier {
       : logStartOffset;
   }
 
-  /** The offset below which records were deleted on purpose, so that their absence is not a loss. */
+  /** Records below this offset were deleted on purpose, so they do not count as lost. */
   get #start(): number {
     return Math.max(this.#stored.start, this.#givenUpTo);
   }
@@ -247,8 +247,8 @@ export class PartitionTier {
   }
 
   /**
-   * The offset ranges that are lost: neither stored nor on the disk, although no deletion was recorded. This includes
-   * ranges before the first stored record.
+   * The lost offset ranges. A range is lost if it is neither in the store nor on the disk, and no deletion was
+   * recorded. This includes ranges before the first stored record.
    */
   get missing(): OffsetRange[] {
     const [first] = this.#inForce;
@@ -264,8 +264,8 @@ export class PartitionTier {
   }
 
   /**
-   * The end offset of the stored records, as last seen by this leader; -1 if it has seen none. It keeps its value after
-   * all segments are removed.
+   * The end offset of the stored records, as this leader last saw it. It is -1 if this leader has seen no stored
+   * records. The value is kept even after all segments are removed.
    */
   get endOffset(): number {
     return this.#endOffset;
@@ -322,8 +322,8 @@ export class PartitionTier {
     try {
       await this.expire();
       await this.#repair();
-      // Keeps orphans if records are missing or exist only on this disk, because an orphan may be the only stored copy
-      // of them.
+      // Keeps orphans if some records are missing or exist only on this disk. An orphan may hold the only stored copy
+      // of those records.
       const keepsOrphans = this.missing.length > 0 || uncopiedSegments(log).length > 0;
       await this.#stored.removeNeedless({ keepsOrphans });
     } finally {
@@ -399,8 +399,8 @@ export class PartitionTier {
       throw new StoreError(`this broker may no longer be the leader of ${this.#name}`);
     }
     await discardDiverging(this.#parts);
-    // Lowers the stored start offset if it is beyond the end of this leader's log. This can happen after an unclean
-    // election, and new records would then count as deleted.
+    // Lowers the stored start offset if it is beyond the end of this leader's log, which can happen after an unclean
+    // election. Otherwise new records would lie below the start offset and count as deleted.
     if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
     this.#ledFrom = Infinity;
     await this.#stored.raiseStart(this.#givenUpTo);
@@ -410,8 +410,9 @@ export class PartitionTier {
   }
 
   /**
-   * Throws if the first listing may be incomplete. A former leader may have uploaded and locally deleted segments that
-   * the store does not list yet. Reads must then fail instead of treating those records as deleted.
+   * Throws if the first listing may be incomplete. A former leader may have uploaded segments and then deleted its
+   * local copies, and the store may not list those segments yet. Reads must then fail instead of treating those records
+   * as deleted.
    */
   #requireWhole(): void {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
@@ -476,8 +477,9 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the local log start offset to `offset`, but only on the current leader. A deposed leader may have records
-   * below `offset` that no other replica has, and raising the start would make them count as replicated.
+   * Raises the local log start offset to `offset`, but only if this broker is still the leader. A deposed leader may be
+   * the only replica that has some records below `offset`. Raising its start offset would make those records count as
+   * replicated.
    */
   #beginLog(offset: number): void {
     const { log, isLeader } = this.#owner;
@@ -495,8 +497,8 @@ export class PartitionTier {
   }
 
   /**
-   * Accepts the loss of the missing records and records that in the store, so that this and later leaders skip them.
-   * Throws StoreError.
+   * Accepts the loss of the missing records. The decision is saved in the store, so that this leader and later leaders
+   * skip those offsets. Throws StoreError.
    */
   async acceptLoss(): Promise<void> {
     if (this.missing.length === 0) return;
@@ -524,8 +526,8 @@ export class PartitionTier {
   }
 
   /**
-   * Searches the records that exist only in remote storage for the first one with a timestamp at or after
-   * `timestampMs`.
+   * Finds the first record with a timestamp at or after `timestampMs`. Searches only the records that are in remote
+   * storage but not on the disk.
    */
   async offsetForTimestamp(timestampMs: Long): Promise<TimestampSearch> {
     await this.whenLoaded();

@@ -42,14 +42,14 @@ export interface SegmentCopy {
 }
 
 /**
- * Uploads a segment, and resolves when it is durable and has its manifest. Resolves with null if the upload is no
+ * Uploads a segment, and resolves when the segment and its manifest are durable. Resolves with null if the upload is no
  * longer wanted. The objects of a failed upload are removed at once if possible, or else by a later cleanup. Throws
- * StoreError, or DiskError if the local log fails.
+ * StoreError if the store fails, and DiskError if the local log fails.
  */
 export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promise<TieredSegment | null> {
   const { partition, segment, log, log: { truncations } } = copy;
   const endOffset = log.endOf(segment);
-  // Abandons the upload if the log is truncated or the segment's records are deleted while it runs.
+  // Abandons the upload if the log is truncated during the upload, or if the segment's records are deleted meanwhile.
   const isWanted = () => log.truncations === truncations && log.logStartOffset < endOffset && copy.isWanted();
   // Does not store a segment that is corrupt on this disk, because another replica may have an intact copy.
   const { fault, lastCrc } = await scanned(copy);
@@ -113,8 +113,8 @@ async function copyFiles(
 async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy & { readonly id: Uuid }) {
   await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   const endOffset = log.endOf(segment);
-  // Selects the leader epochs of the segment. The first known epoch is always included, because it also stands in for
-  // earlier, lost records that have no epoch.
+  // Selects the leader epochs of the segment. The first known epoch is always included. Lost records before that epoch
+  // have no epoch of their own, so it is used for them too.
   const epochs = log.epochs.entries.filter(({ startOffset }, index) =>
     startOffset < endOffset || index === 0
   );
@@ -125,8 +125,9 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
       new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
-    // Lists all aborted transactions with records in this segment, even if their markers are in later segments. The
-    // next leader's log may begin between the records and the marker, so that leader could not connect them.
+    // Lists all aborted transactions that have records in this segment, even if their markers are in later segments.
+    // The next leader's log may begin after the records but before the marker. That leader could then not match the
+    // marker to the records.
     transaction: TxnIndex.of(abortedTransactions(log, segment.baseOffset, { endOffset })).encode(),
   };
   const { indexes, ranges } = joinIndexes(parts);
@@ -147,8 +148,8 @@ async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy &
 }
 
 /**
- * Returns the leader epochs that have records from `offset` on, with the first one starting at `offset`. As in Kafka,
- * that start offset shows which leading records were deleted before the upload.
+ * Returns the leader epochs that have records at or after `offset`. The first returned epoch starts at `offset`. As in
+ * Kafka, that start offset shows which records at the segment's start were deleted before the upload.
  */
 function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegment["epochs"] {
   const first = epochs.findLastIndex(({ startOffset }) => startOffset <= offset);

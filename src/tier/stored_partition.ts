@@ -106,7 +106,10 @@ async function summaryOf(
   return isLedByKafka([...segments].flatMap(([key, one]) => entries.has(key) ? [] : one)) ? [] : [...entries];
 }
 
-/** The offsets between a partition's first and its last record that no usable segment has. */
+/**
+ * Returns the offsets that no usable segment contains. Only offsets between the partition's first and last record are
+ * considered.
+ */
 export function missingIn({ inForce, startOffset, endOffset }: StoredPartition): OffsetRange[] {
   return gapsIn(inForce, { from: startOffset, to: endOffset });
 }

@@ -41,7 +41,10 @@ function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   }
 }
 
-/** Estimates the size in bytes of a segment's valid range, from its share of the segment's offsets. */
+/**
+ * Estimates the size of a segment's valid range, in bytes. The estimate assumes that the bytes are spread evenly over
+ * the segment's offsets.
+ */
 export function sizeOf({ segment, from, to }: SegmentInForce): number {
   return segment.sizeBytes * (to - from) / (segment.endOffset - segment.baseOffset);
 }

@@ -7,8 +7,9 @@ export interface TierTimes {
   /** The timeout of a segment upload. */
   readonly copyMs: number;
   /**
-   * The interval at which a leader lists all objects of a partition. An object that belongs to no segment in two such
-   * listings is removed. So the interval must exceed the upload timeout plus the duration of one more request.
+   * The interval at which a leader lists all objects of a partition. An object is removed if two such listings show
+   * that it belongs to no segment. An upload in progress must not be removed in this way. So the interval must exceed
+   * the upload timeout plus the duration of one more request.
    */
   readonly sweepMs: number;
   /** The maximum delay before a stored object appears in listings. */

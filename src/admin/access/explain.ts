@@ -77,8 +77,8 @@ function* decisionSteps(
   const byText = new Map(resources.map((one) => [resourceText(one), one]));
   for (const text of [...byText.keys()].sort()) {
     const { resourceType, resourceName, patternType } = byText.get(text)!;
-    // A prefix is looked up with `\0` appended. That name starts with the prefix, but no ACL is likely to name it
-    // exactly.
+    // To look up a prefix, appends `\0` to it. The resulting name starts with the prefix, but an ACL for exactly that
+    // name is unlikely.
     const acls = index.about(
       resourceType,
       patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,
@@ -106,7 +106,7 @@ function* decisionSteps(
 
 /**
  * Maps each host to the ACL that allows or denies `operation` from that host. The key `*` covers all hosts. A specific
- * host has an entry only if a host-specific ACL decides.
+ * host has its own entry only if the deciding ACL is not for `*`.
  */
 function decisionsByHost(acls: readonly IndexedAcl[], operation: number): Map<string, Acl> {
   const general = decidingAcl(acls.filter(({ host }) => host === WILDCARD), operation);

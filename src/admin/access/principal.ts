@@ -19,8 +19,9 @@ export function withoutType(principal: string): string {
 }
 
 /**
- * Returns both forms in which an ACL may store a user: `User:alice` and `alice`. Kafka's tools can store the second
- * form, although it never matches a login. Filters search for both forms, so that such ACLs can be removed.
+ * Returns both forms in which an ACL may store a user: `User:alice` and `alice`. Kafka's tools can store an ACL with
+ * the second form, although that form never matches a login. Filters search for both forms, so that such ACLs can be
+ * removed.
  */
 export function storedNames(user: string): string[] {
   const principal = withType(user);

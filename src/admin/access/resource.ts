@@ -58,7 +58,7 @@ export function parseResource(text: string): ResourceWord {
 }
 
 /**
- * Returns the resources that an ACL filter must search for. A user resource is returned in both stored forms
+ * Returns the resources that an ACL filter must search for. For a user, these are both stored forms of the name
  * ({@link storedNames}). Any other resource is returned unchanged.
  */
 export function storedResources(resource: ResourceWord): ResourceWord[] {

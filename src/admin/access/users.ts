@@ -24,8 +24,8 @@ const credentials = {
 };
 
 /**
- * Checks that a user exists (`expected` is "existing") or does not exist ("new"), and throws {@link OperationError}
- * otherwise. Commands call this before they prompt for a password.
+ * Throws {@link OperationError} unless the user is as `expected`: "existing" means that the user must exist, and "new"
+ * means that the user must not exist. Commands call this before they prompt for a password.
  */
 export async function expectUser(
   cluster: Cluster,

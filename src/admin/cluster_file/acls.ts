@@ -54,8 +54,8 @@ async function allAcls(cluster: Cluster): Promise<Acl[]> {
 }
 
 /**
- * Groups ACL changes into steps of one request each. ACLs are changed together, because the first ACL on a resource may
- * lock out all other users.
+ * Groups ACL changes into steps, with one request per step. The changes are sent together, because the first ACL on a
+ * resource may lock out all other users.
  */
 function stepsOf(
   action: Change["action"],
@@ -80,8 +80,8 @@ function stepsOf(
 }
 
 /**
- * Returns whether the ACL can be written as a rule in a cluster file. Some stored ACLs cannot, such as those with a
- * host name instead of an address, which never match.
+ * Returns whether the ACL can be written as a rule in a cluster file. This is impossible for some stored ACLs. An
+ * example is an ACL with a host name instead of an address; such an ACL never matches a client.
  */
 function isExportable(acl: Acl): boolean {
   const { user, operation, resource, permission, host, principal } = ruleOf(acl);

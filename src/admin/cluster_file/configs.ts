@@ -30,7 +30,7 @@ const SOURCES: Readonly<Record<number, ConfigEntry["source"]>> = {
   [ResourceType.GROUP]: "group",
   [ResourceType.BROKER]: "cluster",
 };
-/** The controller sets this config for all brokers and refuses to remove it (KIP-966). */
+/** The controller sets this config as the default for all brokers, and does not allow its removal (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
 
 /**
@@ -110,7 +110,7 @@ export class WantedConfigs {
         (now.value === null ? !value.overwrites(options) : now.value === value.need());
       return stays ? null : { name, value: value.need(), detail: `${name}: new secret` };
     }
-    // An unchanged value is not validated, because an older broker may have a value that the config table rejects.
+    // Skips validation if the value is unchanged. An older broker may hold a value that the config table would reject.
     if (value === now?.value) return null;
     const definition = definitionIn(this.#table, baseName(name));
     const plain = definition === undefined ? value : field!.parsed(() => plainValue(name, definition, value));

@@ -28,7 +28,7 @@ interface Source {
 
 /** The maximum nesting depth of YAML merge keys (`<<`). */
 const MAX_MERGES = 16;
-/** The names of the error classes that mean that the cluster or its schema registry rejected a request. */
+/** The names of the error classes for a request that the cluster or its schema registry has rejected. */
 const REFUSALS = ["BrokerError", "OperationError", "RegistryError", "CommandError"];
 
 /**
@@ -58,7 +58,7 @@ export class Field {
     const lines = new LineCounter();
     // Normalizes line endings, because the YAML parser does not treat a lone carriage return as the end of a line.
     const text = typeof content === "string" ? content.replace(/\r\n?/g, "\n") : JSON.stringify(content);
-    // The parser's check for duplicate keys is disabled, because it compares each key with all others.
+    // Disables the parser's check for duplicate keys. That check is slow, because it compares each key with all others.
     const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
     const source = { name, aliases: aliasesOf(document), lines: typeof content === "string" ? lines : null };
     const [problem] = [...document.errors, ...document.warnings];
@@ -197,7 +197,7 @@ export class Field {
   }
 }
 
-/** Resolves all aliases in one pass. The library would walk the whole document for each alias. */
+/** Resolves all aliases in one pass. The YAML library would instead walk the whole document for each alias. */
 function aliasesOf(document: Document): Map<Alias, Node | undefined> {
   const anchors = new Map<string, Node>();
   const aliases = new Map<Alias, Node | undefined>();

@@ -1,6 +1,6 @@
 /**
- * The schema registry interface for cluster files, and an in-memory copy of a registry on which a plan tests its
- * changes.
+ * The interface through which cluster files use a schema registry. Also provides an in-memory copy of a registry, so
+ * that a plan can test its changes.
  */
 
 import { silentLogger } from "../../core/logger.ts";

@@ -1,6 +1,6 @@
 /**
- * The section `schemas` of a cluster file. A plan first makes each change on a copy of the registry. So the registry's
- * own rules detect existing versions, invalid schemas and incompatible schemas.
+ * The section `schemas` of a cluster file. A plan first tries each change on a copy of the registry. In this way, the
+ * registry's own code detects schemas that already exist, are invalid or are incompatible.
  */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
@@ -81,7 +81,10 @@ function readSubject(subject: string, field: Field, sources: Sources): WantedSub
   };
 }
 
-/** Reads the versions in a registry, and the settings of its subjects and of the subjects in `more`. */
+/**
+ * Reads all schema versions from a registry. Also reads the settings of each subject, including the additional subjects
+ * in `more`.
+ */
 async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
   const versions = (await store.versions()).toSorted((a, b) =>
     compareTexts(a.subject, b.subject) || a.version - b.version
@@ -135,8 +138,8 @@ class SchemaPlan {
       }
       const count = state.versions(subject).length;
       const level = state.config(subject)?.compatibilityLevel ?? null;
-      // A new subject's versions are registered without a compatibility check. They are its history, which may have
-      // been created under another compatibility level.
+      // Skips the compatibility check for the versions of a new subject. These versions are the subject's history, and
+      // may have been created under another compatibility level.
       const isHistory = count > 0 && !this.#existing.has(subject);
       const run = async (store: SchemaStore) => {
         if (!isHistory) return await store.register(version);

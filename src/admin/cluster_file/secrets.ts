@@ -54,8 +54,8 @@ export class Secret {
   }
 
   /**
-   * Decides whether to overwrite a stored secret that cannot be compared with this one. True only with `resetSecrets`;
-   * otherwise the user gets a note that the secret is unchanged.
+   * Decides whether to overwrite a stored secret whose value cannot be compared with the secret in the file. Returns
+   * true only with `resetSecrets`. Without that option, the user gets a note that the secret stays unchanged.
    */
   overwrites({ resetSecrets, note }: PlanOptions): boolean {
     if (resetSecrets) return true;
@@ -67,13 +67,13 @@ export class Secret {
   }
 }
 
-/** Names the environment variables that stand for secrets in an export. */
+/** Chooses names for the environment variables that replace secrets in an export. */
 export class Variables {
   readonly #used = new Set<string>();
 
   /**
-   * Returns an `{ env: NAME }` reference for the secret `name`. Adds a number if another secret already uses that
-   * variable.
+   * Returns an `{ env: NAME }` reference for the secret `name`. If another secret already uses that variable, a number
+   * is appended to the variable's name.
    */
   for(name: string): { readonly env: string } {
     const plain = name.toUpperCase().replace(/[^A-Z0-9]/g, "_");

@@ -29,7 +29,7 @@ export interface Target {
 }
 
 export interface PlanOptions extends Target {
-  /** Whether to delete resources that the sections of the file do not list. */
+  /** Whether to delete resources that exist in the cluster but are missing from their section of the file. */
   readonly prune: boolean;
   /** Whether to overwrite stored secrets that cannot be compared with those in the file. */
   readonly resetSecrets: boolean;

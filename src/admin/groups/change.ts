@@ -107,7 +107,7 @@ export const resetGroup = operation({
       );
       if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) caller.noteChange();
       const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      // UNKNOWN_MEMBER_ID means that a member joined after the group was checked for being empty.
+      // UNKNOWN_MEMBER_ID means that the group was empty when it was checked, but a member has joined since then.
       if (refused?.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) refuseActive(await admin.describe());
       if (refused !== undefined) {
         throw new BrokerError(`reset ${keyOf(refused)} of group "${group}"`, refused.errorCode);

@@ -123,11 +123,12 @@ class Redrive {
   readonly #options: RedriveOptions;
   #lettersRead = 0;
   /**
-   * The position and value hash of each handled record, used to skip duplicates: a leader change can create two dead
-   * letters for one record. The hash is needed because a recreated topic reuses positions.
+   * Holds the position and the value hash of each handled record, so that duplicates can be skipped. Duplicates occur
+   * because a leader change can create two dead letters for one record. The hash is needed because a recreated topic
+   * reuses positions.
    */
   readonly #seen = new Set<string>();
-  /** Caches the records of the last fetch from an original partition, by offset. */
+  /** Caches the most recently fetched original records, by offset. They all come from one partition. */
   #originals = { key: "", records: new Map<number, Original>() };
 
   constructor(cluster: Cluster, options: RedriveOptions) {
@@ -135,7 +136,10 @@ class Redrive {
     this.#options = options;
   }
 
-  /** Processes the dead letters of one partition until `end` or the limit. Returns the first unread offset. */
+  /**
+   * Processes the dead letters of one partition, and stops at the offset `end` or when the limit is reached. Returns
+   * the first unread offset.
+   */
   async run({ topic, partition }: TopicPartition, begin: number, end: number): Promise<number> {
     const { group, limit, producer, progress } = this.#options;
     let next = begin;
@@ -194,8 +198,9 @@ class Redrive {
   }
 
   /**
-   * Returns the content to resend, or null if it is lost. A dead letter with the record's headers is a complete copy.
-   * Otherwise the original record is read, because Kafka's default dead letters do not copy the record.
+   * Returns the content to resend, or null if the content is lost. If the dead letter contains the record's headers, it
+   * is a complete copy and is used. If not, the original record is read, because by default Kafka does not copy the
+   * record into the dead letter.
    */
   async #contentOf(letter: Letter): Promise<Content | null> {
     const { copy } = letter;
@@ -220,7 +225,7 @@ class Redrive {
       this.#originals = { key, records };
     }
     const found = this.#originals.records.get(letter.offset);
-    // A record that is newer than the dead letter belongs to a new topic with the same name.
+    // If the record is newer than the dead letter, the topic was recreated and this is not the original record.
     return found === undefined || found.timestamp > letter.timestamp + CLOCK_SKEW_MS ? null : found.content;
   }
 
@@ -234,8 +239,8 @@ class Redrive {
 }
 
 /**
- * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group. The original
- * record's headers come before the dead letter's own headers.
+ * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group. If a header
+ * occurs twice, the last one is used, because the dead letter's own headers follow those of the original record.
  */
 function letterOf(record: FetchedRecord, group: string): Letter | null {
   const { headers } = record;

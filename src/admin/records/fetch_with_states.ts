@@ -6,8 +6,8 @@ import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 
 /**
- * The reasons why readers of committed records do not see a record of a transaction. `pending` means that the
- * transaction is open, or that an open transaction comes before it in the partition.
+ * The reasons why a transactional record can be hidden from read_committed consumers. `pending` means that the record's
+ * transaction is open, or that the partition has an earlier transaction that is still open.
  */
 export const TRANSACTION_STATES = ["aborted", "pending"] as const;
 export type TransactionState = (typeof TRANSACTION_STATES)[number];
@@ -19,8 +19,8 @@ export interface FetchedWithStates {
 }
 
 /**
- * Returns the same records as `fetchOnce`, and throws its errors. A broker names the aborted transactions only to
- * readers of committed records, so the log is read as such a reader up to the last stable offset.
+ * Returns the same records as `fetchOnce`, and throws the same errors. Up to the last stable offset, it always fetches
+ * with read_committed, because a broker lists the aborted transactions only at that isolation level.
  */
 export async function fetchWithStates(
   cluster: Cluster,

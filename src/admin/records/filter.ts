@@ -23,10 +23,13 @@ import {
 jsep.plugins.register(arrow, regex);
 
 const MAX_LENGTH = 2_000;
-/** The maximum number of instructions in a regular expression, and the cost of each instruction per character. */
+/**
+ * The maximum number of instructions in a compiled regular expression. `PATTERN_COST` is the cost of running one
+ * instruction on one character.
+ */
 const MAX_PATTERN_SIZE = 1_000;
 const PATTERN_COST = 4;
-/** The cost of visiting one array element, per character of the filter. */
+/** Visiting one array element costs this much for each character in the filter's text. */
 const ELEMENT_COST = 2;
 
 export interface Filter {
@@ -35,7 +38,7 @@ export interface Filter {
    * limit.
    */
   matches(record: ReadableRecord, partition: number): boolean;
-  /** The key that a matching record must have, if the filter requires `key == "..."`. Otherwise null. */
+  /** If the filter requires `key == "..."`, this is the required key. Otherwise it is null. */
   readonly exactKey: string | null;
 }
 

@@ -45,8 +45,8 @@ export class Scope {
   }
 
   /**
-   * Adds `cost` to the work done for this record. Above the limit, throws {@link UsageError} instead of skipping the
-   * record, because skipping could hide a match.
+   * Adds `cost` to the work done for this record. Throws {@link UsageError} if the total exceeds the limit. Skipping
+   * the record instead could hide a match.
    */
   spend(cost: number): void {
     if ((this.#cost += cost) <= MAX_COST) return;

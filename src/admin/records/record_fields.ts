@@ -6,7 +6,8 @@ import { textOf } from "../../core/bytes/bytes.ts";
 import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
 
 /**
- * A function that converts bytes to a JSON field: `name` for text, or `name` with the suffix `Base64` for binary data.
+ * A function that converts bytes to a JSON field. For text, the field is called `name`. For binary data, the field name
+ * gets the suffix `Base64`.
  */
 export type ShowBytes = (name: string, bytes: Uint8Array | null) => object;
 

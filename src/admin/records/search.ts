@@ -18,7 +18,7 @@ import type { Filter } from "./filter.ts";
 
 /** The maximum size of one fetch. It is small so that the node's other clients do not wait long. */
 export const FETCH_BYTES = 262_144;
-/** The maximum bytes read, and the maximum duration, of one search step. */
+/** The limits of one search step: the number of bytes that it reads, and its duration. */
 const MAX_STEP_BYTES = 33_554_432;
 const MAX_STEP_MS = 2_000;
 /**
@@ -26,7 +26,7 @@ const MAX_STEP_MS = 2_000;
  * reaches this size.
  */
 const WINDOW_BYTES = 1_048_576;
-/** The `maxWaitMs` of the retry after a fetch returned no records for an existing offset. */
+/** If a fetch returns no records for an offset that exists, the fetch is retried with this `maxWaitMs`. */
 const RETRY_WAIT_MS = 500;
 
 /** The offset range of a partition that is still to be read, from `next` (inclusive) to `end` (exclusive). */
@@ -50,7 +50,7 @@ export interface SearchOptions {
   /** A search step ends after `limit` matches, or after it has read `scan` records. */
   readonly limit: number;
   readonly scan: number;
-  /** Decodes records, and calls `visit` for each while it returns true. */
+  /** Decodes the records and calls `visit` for each one. Stops when `visit` returns false. */
   forEach(fetched: FetchedRecords, visit: (record: ReadableRecord) => boolean): Promise<void>;
   /** Receives a match, which is valid only during the call. */
   onMatch(record: ReadableRecord, partition: number, transaction: TransactionState | undefined): void;
@@ -80,7 +80,7 @@ export async function searchRanges(
   }));
 }
 
-/** Receives a record, and returns whether it wants more. */
+/** A callback that receives a record. It returns true to receive further records. */
 type Visit = (record: ReadableRecord, source: FetchedWithStates) => boolean;
 
 const isOpen = ({ next, end }: ScanRange) => next < end;
@@ -198,7 +198,10 @@ export class SearchStep {
     }
   }
 
-  /** Fetches once, and moves `range.next` past the records that `visit` accepts. False when the broker sent nothing. */
+  /**
+   * Fetches once, and moves `range.next` past the records that `visit` accepts. Returns false if the broker sent
+   * nothing.
+   */
   async #readOnce(range: ScanRange, visit: Visit): Promise<boolean> {
     const { topic, isolation, forEach } = this.#options;
     const place = { topic, partition: range.partition };

@@ -51,8 +51,8 @@ export interface SearchTerms {
 type RecordTest = Filter["matches"];
 
 /**
- * Whether a range of bytes contains a text. A record that was not decoded is searched in its batch, because a view of
- * its value would cost as much as the search.
+ * A function that tests whether a range of bytes contains the search text. It takes a range so that an undecoded record
+ * can be searched in place, inside its batch. Creating a view of the record's value would cost as much as the search.
  */
 type Finder = (bytes: Uint8Array, from: number, to: number) => boolean;
 

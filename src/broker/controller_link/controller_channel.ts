@@ -18,7 +18,10 @@ export interface ControllerChannelOptions extends ClientConnectionOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Where the active controller listens, as far as this node knows; null while there is none. */
+  /**
+   * Returns the address of the active controller, as far as this node knows it. Returns null while there is no active
+   * controller.
+   */
   readonly controllerAddress: () => Address | null;
   /**
    * Calls `listener` whenever the controller's address may have changed. If this option is omitted, the address is
@@ -84,8 +87,8 @@ export class ControllerChannel {
   }
 
   /**
-   * Like {@link send}, for callers that build the request once a controller is connected. `send` may be called several
-   * times.
+   * Like {@link send}, but for callers that can build the request only after connecting to a controller. The callback
+   * `send` may be called several times.
    */
   async ask<Response>(
     name: string,

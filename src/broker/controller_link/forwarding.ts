@@ -17,8 +17,8 @@ import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 /**
- * How long a request waits for an active controller. This is longer than an election, but a client still learns within
- * seconds that the quorum is down.
+ * How long a request waits for an active controller. The wait is longer than an election takes. It is still short
+ * enough that a client learns within seconds if the quorum is down.
  */
 const LEADERLESS_MS = 5_000;
 

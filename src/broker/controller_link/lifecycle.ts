@@ -28,7 +28,10 @@ export interface LifecycleOptions
    * one that was told to join.
    */
   readonly joins?: boolean;
-  /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
+  /**
+   * The broker epoch at the last clean shutdown. It is -1 after a crash, which means that replicas may lack
+   * acknowledged records.
+   */
   readonly previousEpoch: number;
   readonly heartbeatIntervalMs: number;
   /** How long the controller considers a broker alive after its last heartbeat. */
@@ -64,8 +67,8 @@ const SHUTDOWN_TIMEOUT_MS = 5_000;
 const FAREWELL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 100;
 /**
- * How long to wait for the local metadata to show that this broker was removed, after the controller reported a stale
- * broker epoch.
+ * If the controller reports a stale broker epoch, this broker may have been removed. This is how long the broker then
+ * waits for its local metadata to show the removal.
  */
 const REMOVAL_NEWS_MS = 500;
 /** How often a node that was removed from the cluster tries to register again. */
@@ -74,8 +77,8 @@ const REREGISTER_INTERVAL_MS = 1_000;
 const FAST_HEARTBEAT_MS = 20;
 
 /**
- * If the controller reports a duplicate broker id for longer than this many session timeouts, another running broker
- * has the id.
+ * How long to keep retrying while the controller reports a duplicate broker id, in session timeouts. After that time,
+ * the id must belong to another running broker.
  */
 const DUPLICATE_ID_TIMEOUTS = 1.2;
 
@@ -99,7 +102,7 @@ export class BrokerLifecycle {
   #wake: (() => void) | undefined;
   /** The cordoned directories in the last heartbeat. */
   #toldCordoned = "";
-  /** The nearly full directories in the last heartbeat. */
+  /** The directories that the last heartbeat reported as nearly full. */
   #toldFull = "";
   /**
    * The monotonic time at which the last heartbeat was sent, if its response showed this broker as unfenced. Otherwise
@@ -108,7 +111,7 @@ export class BrokerLifecycle {
   #unfencedMs = -Infinity;
   /** Whether an operator removed this node from the cluster while it was running. */
   #isKeptOut = false;
-  /** Whether the controller has requested the partition sizes and throughput for the next heartbeat. */
+  /** Whether the controller has asked that the next heartbeat include the size and throughput of the partitions. */
   #mustTellLoads = false;
   /** The last logged problem. */
   #trouble: string | null = null;
@@ -176,8 +179,9 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
-    // How long the controller has been reporting a duplicate broker id. Only the pauses between attempts count, because
-    // a hanging controller cannot expire the session of this broker's previous process.
+    // How long the controller has been reporting a duplicate broker id. The duplicate may be this broker's previous
+    // process, whose session has yet to expire. A hanging controller cannot expire sessions, so time spent waiting for
+    // a response is not counted. Only the pauses between attempts count.
     let rivalMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
@@ -203,7 +207,8 @@ export class BrokerLifecycle {
           return;
         }
         if (response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
-          // Retries without logging, because the node logs elsewhere that it was removed and what an operator can do.
+          // Retries without logging. Other code already logs that the node was removed, and what an operator can do
+          // about it.
           await timers.sleep(REREGISTER_INTERVAL_MS);
           continue;
         }
@@ -260,9 +265,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns whether `image` has a change that needs an immediate heartbeat (KIP-631). For example, a fenced broker is
-   * unfenced only after it reports that it has caught up. And a stopping broker can stop only after all other brokers
-   * report that they know its partitions' new leaders.
+   * Returns whether `image` has a change that needs an immediate heartbeat (KIP-631). For example, a fenced broker must
+   * report that it has caught up before it is unfenced. Also, when a broker is stopping, all other brokers must first
+   * report that they know the new leaders of its partitions.
    */
   #isNews(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;

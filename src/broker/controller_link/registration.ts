@@ -20,7 +20,10 @@ export interface RegisteredAs {
   readonly brokerId: number;
   readonly clusterId: string;
   readonly logDirs: readonly Uuid[];
-  /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
+  /**
+   * The broker epoch at the last clean shutdown. It is -1 after a crash, which means that replicas may lack
+   * acknowledged records.
+   */
   readonly previousBrokerEpoch: number;
   /**
    * Whether the broker may register even if its id was removed from the cluster earlier. True for a new broker, and for

@@ -1,7 +1,7 @@
 /**
- * Splits a large request to the controller into smaller requests, and merges their responses. Each request becomes one
- * batch in the metadata log, and a node applies a whole batch in one event loop iteration. Related items stay in the
- * same request.
+ * Splits a large request to the controller into smaller requests, and merges their responses. Splitting is needed
+ * because each request becomes one batch in the metadata log, and a node applies a whole batch in one event loop
+ * iteration. Related items stay in the same request.
  */
 
 import { collisionKey } from "../../core/topic_names.ts";
@@ -13,7 +13,7 @@ import {
 } from "../../protocol/messages/37_create_partitions.ts";
 import type { Api, Decoded } from "../../protocol/schema.ts";
 
-/** The number of topics after which a large request is split. */
+/** A large request is split into parts of this many topics. */
 const TOPICS_PER_PART = 64;
 /**
  * The maximum number of partitions that the controller creates in one request. A larger request is not split, because
@@ -30,8 +30,9 @@ export interface Cutting {
 }
 
 /**
- * Splits a CreateTopics request at the controller's limit on topics. `within` has the topics up to the limit. `beyond`
- * has the rest, or is null. The controller would reject the rest anyway, and sending them would delay other requests.
+ * Splits a CreateTopics request at the controller's limit on the number of topics. `within` has the topics up to the
+ * limit. `beyond` has the excess topics, or is null if there are none. The controller would reject the excess topics
+ * anyway, and sending them would delay other requests.
  */
 export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
   if (api.key !== createTopics.key) return [request, null];

@@ -1,6 +1,7 @@
 /**
- * The shards of a coordinator on this broker: one for each partition of its internal topic that this broker leads. Also
- * maps a name to its partition, in the same way as all other brokers and Kafka itself.
+ * Manages a coordinator's shards on this broker. The coordinator has an internal topic, and there is one shard for each
+ * of its partitions that this broker leads. This module also maps a name to its partition, in the same way as all other
+ * brokers and Kafka itself.
  */
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
@@ -63,8 +64,8 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
   }
 
   /**
-   * Loads or unloads the shard of a partition that became leader or follower late, after the metadata change was
-   * already applied.
+   * Loads or unloads the shard of a partition that got its leader or follower role late, that is, after the metadata
+   * change was applied.
    */
   onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);
@@ -86,7 +87,7 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     return this.leaderFor(name) ?? { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
   }
 
-  /** The broker that coordinates a name, or null when there is none now. */
+  /** Returns the broker that coordinates `name`, or null if no broker currently does. */
   leaderFor(name: string): NodeId | null {
     const topic = this.#parts.metadata.topic(this.topic);
     if (topic === undefined) return null;
@@ -101,7 +102,9 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     return this.#shards.get(index);
   }
 
-  /** Whether a shard of this broker is missing, because its log has not been checked yet. */
+  /**
+   * Whether any shard that this broker should have is still missing, because the shard's log has not been checked yet.
+   */
   get isIncomplete(): boolean {
     const { metadata, replicas } = this.#parts;
     const { partitions = [] } = metadata.topic(this.topic) ?? {};

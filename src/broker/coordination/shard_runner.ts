@@ -1,6 +1,7 @@
 /**
- * Runs the shard of a coordinator whose partition is led here: loads it from the log, passes it requests and the
- * time, appends its records, and delivers its replies. See coordinator/group/group_shard.ts for the contract.
+ * Runs one coordinator shard whose partition this broker leads. The runner loads the shard from the log, and passes
+ * requests and the current time to the shard. It also appends the shard's records and delivers the shard's replies. See
+ * coordinator/group/group_shard.ts for the contract.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -19,7 +20,7 @@ export type WithoutToken<Request> = Request extends unknown ? Omit<Request, "tok
 
 /** The delay before the log is read again after a failure. */
 const LOAD_RETRY_MS = 5_000;
-/** The delay after an error before the shard continues with work that is due. */
+/** The delay after an error. When it has passed, the shard continues with any work that is due. */
 const AFTER_ERROR_MS = 100;
 
 /** Runs one coordinator shard. The type parameter `Event` covers all inputs of the shard, including requests. */
@@ -57,7 +58,10 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
 
   protected abstract encode(record: Record): KeyValue;
 
-  /** The group or transactional id that the argument refers to, for logging; undefined when it refers to several. */
+  /**
+   * Returns the group id or transactional id that `what` refers to, for logging. Returns undefined if `what` refers to
+   * several ids.
+   */
   protected abstract ownerOf(what: Record | Event): string | undefined;
 
   /** Builds the error response for a request that fails as a whole. */
@@ -177,8 +181,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         stack: error instanceof Error ? error.stack : undefined,
       });
       if ("token" in (event as object)) this.#answerFailed(event as Request);
-      // Schedules a tick, because the shard may still hold effects from before the error, and other deadlines may be
-      // due.
+      // Schedules a tick. The shard may still hold undelivered effects from before the error, and its other deadlines
+      // may be due.
       this.#arm(this.#parts.clock.monotonicMs() + AFTER_ERROR_MS);
     }
   }

@@ -32,7 +32,7 @@ export interface KeyValue {
   readonly value: Uint8Array | null;
 }
 
-/** The callbacks through which a {@link ShardWriter} reaches the shard whose records it writes. */
+/** The callbacks that connect a {@link ShardWriter} to its shard. */
 export interface WrittenShard<Record> {
   isUnloaded(): boolean;
   encode(record: Record): KeyValue;
@@ -90,9 +90,10 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Writes appends in order. Several appends share a batch, and a large append may need several batches. Records of a
-   * transaction have their own batches with its producer id. Each record is encoded just before the write, because
-   * allocating hundreds of thousands of small buffers would cost more than the records themselves.
+   * Writes appends in order. Several appends can share a batch, and a large append may need several batches. The
+   * records of a transaction go into separate batches that carry the transaction's producer id. Each record is encoded
+   * just before it is written. Encoding them all in advance would allocate hundreds of thousands of small buffers,
+   * which would cost more than the records themselves.
    */
   *#append(appends: readonly ShardAppend<Record>[]): PlainSteps<void> {
     const timestamp = this.#parts.clock.wallMs();
@@ -124,8 +125,8 @@ export class ShardWriter<Record> {
           const refusal = this.#flush(whole, transaction);
           whole = [];
           before = this.#builder.mark();
-          // If the flushed batch held earlier records of this append and failed, the append fails too, and its
-          // remaining records are skipped.
+          // The batch that was just flushed may hold earlier records of this append. If that batch failed, the append
+          // fails too, and its remaining records are skipped.
           if (index > 0) errorCode = refusal;
           if (errorCode !== ErrorCode.NONE) break;
         }
@@ -169,8 +170,8 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Builds the current batch and writes it to the log. `appends` are the appends that end in this batch. Returns the
-   * log's error code, or NONE.
+   * Builds the current batch and writes it to the log. `appends` lists the appends whose last record is in this batch.
+   * Returns the log's error code, or NONE.
    */
   #flush(appends: readonly ShardAppend<Record>[], transaction: ShardTransaction | undefined): number {
     const batch = this.#builder.build();
@@ -187,8 +188,8 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Writes to the partition through `append`, and reports the result of `appends` to the shard. Returns NONE, or the
-   * error code if the write was rejected.
+   * Calls the function `append` to write to the partition. Then tells the shard the result for each entry of `appends`.
+   * Returns NONE, or the error code if the write was rejected.
    */
   #write(appends: readonly ShardAppend<Record>[], append: (partition: Partition) => AppendResult): number {
     const { partition, logger } = this.#parts;

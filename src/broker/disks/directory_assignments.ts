@@ -1,7 +1,8 @@
 /**
- * Reports a replica's log directory to the controller when the metadata names a different directory
- * (AssignReplicasToDirs, KIP-858). They can differ because a broker with several directories chooses one itself, or
- * because a replaced disk has a new directory id. Only a replica in a working directory may lead.
+ * Reports a replica's log directory to the controller if the metadata names a different directory
+ * (AssignReplicasToDirs, KIP-858). This can happen because a broker with several directories chooses one itself, or
+ * because a replaced disk has a new directory id. The controller needs to know the directory, because a replica may
+ * lead only if its directory works.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -62,7 +63,7 @@ export class DirectoryAssignments {
     this.#sendPending();
   }
 
-  /** Queues the partitions of a topic whose directory differs from the metadata. */
+  /** Queues each partition of a topic whose actual directory differs from the one in the metadata. */
   #addWrong(topic: TopicImage, indexes: Iterable<number>): void {
     for (const index of indexes) if (this.#assignmentOf(topic, index) !== null) this.#add(topic.id, index);
   }

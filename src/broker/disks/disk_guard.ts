@@ -29,7 +29,7 @@ interface Guarded {
 const LOOK_INTERVAL_MS = 250;
 /** The reserve is at most this fraction of the disk's size. This limit matters for small disks. */
 const LARGEST_PART = 1 / 20;
-/** Producers may continue once the free space exceeds the reserve by this factor. */
+/** Producers may continue once the free space is more than the reserve multiplied by this factor. */
 const RESUME_FACTOR = 1.25;
 
 export class DiskGuard {
@@ -75,8 +75,8 @@ export class DiskGuard {
     try {
       const { totalBytes, freeBytes } = disk.space(directory);
       const reserved = Math.min(reservedBytes(), totalBytes * LARGEST_PART);
-      // Until the next check, producers may append half of the free space above the reserve, or a quarter of the
-      // reserve if that is more.
+      // Sets how much producers may append until the next check. This is the larger of two values: half of the free
+      // space above the reserve, and a quarter of the reserve.
       guarded.trustedBytes = Math.max((freeBytes - reserved) / 2, reserved / 4);
       const wasFull = guarded.isFull;
       guarded.isFull = reserved > 0 && freeBytes < (wasFull ? reserved * RESUME_FACTOR : reserved);

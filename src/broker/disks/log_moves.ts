@@ -27,8 +27,8 @@ export interface FutureReplica {
 }
 
 /**
- * A placeholder with the length of a real id, used to check that the directory name of a future replica is not too
- * long.
+ * A placeholder that is as long as a real id. It is used to check that a future replica's directory name will not be
+ * too long.
  */
 const ANY_ID = "0".repeat(32);
 

@@ -30,7 +30,10 @@ export interface PartitionReadOptions {
   /** Return one batch even when it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
   readonly byTopicId: boolean;
-  /** False when the request is processed again after a wait. By then, the follower state in the request is stale. */
+  /**
+   * False when the request is processed again after a wait. In that case the follower's state in the request is out of
+   * date.
+   */
   readonly isFirst: boolean;
 }
 
@@ -78,7 +81,7 @@ export function readPartition(
     if (read !== null) return read;
     fetchOffset = found.log.logStartOffset;
   }
-  // An offset in the deleted part of the log is reported as out of range, not as a divergence (KAFKA-12996).
+  // If the offset is in the deleted part of the log, reports it as out of range, not as a divergence (KAFKA-12996).
   if (fetchOffset < found.log.logStartOffset) return refusedRead(ErrorCode.OFFSET_OUT_OF_RANGE, replica);
   const diverging = divergence(found, wanted);
   if ((diverging !== undefined || fetchOffset > found.log.logEndOffset) && reader.onAhead(found)) {
@@ -118,7 +121,8 @@ function isStored(
 
 /**
  * Returns the records that are already loaded from remote storage, or null if the requested offset is on the local
- * disk. It never waits for a load; the fetch request waits instead, as it does for new records.
+ * disk. This function never waits for a load. Instead, the fetch request waits for the load in the same way as it waits
+ * for new records.
  */
 function readStored(
   partition: Partition,
@@ -156,8 +160,8 @@ function servingReplica(
   if (replica?.isLeader === true) return replica;
   const found = byTopicId ? replicas.leaderById(topicId, index) : replicas.leaderOf(topic, index);
   if (typeof found !== "number" || !reader.mayReadFollowers) return found;
-  // An elected replica that does not lead yet must not serve reads. It may lack the end of its log, and consumers would
-  // trust its "out of range" error.
+  // A replica that was elected but has not started to lead must not serve reads. Its last records may be missing, and
+  // consumers would trust its "out of range" error.
   const isFollower = replica?.log.offline === null && replica.state.leader >= 0 &&
     replica.state.leader !== replica.localId;
   return isFollower ? replica : found;
@@ -191,8 +195,8 @@ function finish(
 }
 
 /**
- * Serves a read_committed fetch from a damaged log, but only if no batch is transactional. The log may lack abort
- * markers, so aborted records could look committed.
+ * Serves a read_committed fetch from a damaged log, but only if no batch is transactional. Transactional batches are
+ * unsafe because the log may have lost abort markers, which would make aborted records look committed.
  */
 function withoutTransactions(described: PartitionRead, records: RecordsSource): PartitionRead {
   const bytes = new Uint8Array(records.byteLength);
@@ -203,8 +207,8 @@ function withoutTransactions(described: PartitionRead, records: RecordsSource): 
 }
 
 /**
- * Chooses the error code for an offset outside the log. A follower may just not have the records yet, so it can return
- * the retriable OFFSET_NOT_AVAILABLE.
+ * Chooses the error code for an offset outside the log. A follower can return the retriable OFFSET_NOT_AVAILABLE,
+ * because the records may simply not have reached it yet.
  */
 function outOfRange(partition: Partition, { currentLeaderEpoch, fetchOffset }: FetchedPartition): number {
   return !partition.isLeader && currentLeaderEpoch < 0 && fetchOffset > partition.log.logEndOffset

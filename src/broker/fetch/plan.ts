@@ -1,6 +1,6 @@
 /**
- * Determines which partitions a Fetch request reads: those that it lists, or those of its fetch session after the
- * request has updated the session.
+ * Determines which partitions a Fetch request reads. Without a fetch session, these are the partitions in the request.
+ * With a session, the request first updates the session, and then reads the session's partitions.
  */
 
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
@@ -92,8 +92,8 @@ function name(session: FetchSession, one: FetchedPartition): void {
     known.lastFetchedEpoch = one.lastFetchedEpoch;
     known.logStartOffset = one.logStartOffset;
     known.maxBytes = one.maxBytes;
-    // Forces the partition into the next response to a follower. The follower may have discarded the last response,
-    // because it had to flush or truncate its log or got a new epoch.
+    // Forces the partition into the next response to a follower, because the follower may have discarded the last
+    // response. A follower does that when it must flush or truncate its log, or when it gets a new epoch.
     if (session.links.isFollower) known.toldLogStartOffset = -1;
   }
   session.links.name(known ?? one);

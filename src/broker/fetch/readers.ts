@@ -13,7 +13,10 @@ import { isFarFrom, preferredReadReplica, readsNearby } from "./read_replicas.ts
 import type { FetchedPartition } from "./session.ts";
 import type { FetchPlace } from "./watch.ts";
 
-/** The value of the isolation level `read_committed`, which hides records from the last stable offset on (KIP-98). */
+/**
+ * The value of the isolation level `read_committed`, which hides the records at and after the last stable offset
+ * (KIP-98).
+ */
 const READ_COMMITTED = 1;
 /** The first version with the consumer's rack (KIP-392). */
 const FIRST_RACK_VERSION = 11;
@@ -24,8 +27,8 @@ const FIRST_RACK_VERSION = 11;
  */
 const RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
- * The maximum number of bytes of one response that are copied in memory instead of being sent from a file. A response
- * up to this size reuses the buffer of the previous response.
+ * The maximum number of bytes per response to copy in memory, rather than send from a file. A response up to this size
+ * reuses the buffer of the previous response.
  */
 export const COPIED_BYTES = 3.5 * 1024 * 1024;
 
@@ -52,14 +55,14 @@ export interface FetchReader {
   readonly readCommitted: boolean;
   /** The maximum size of a response, whatever the request allows. */
   readonly maxBytes: number;
-  /** The current limit on the bytes of a response that are copied in memory instead of being sent from a file. */
+  /** The current maximum number of bytes per response to copy in memory, rather than send from a file. */
   readonly copiedBytes: number;
   /** Called for every request. */
   onRequest(): void;
   mayRead(topic: string): boolean;
   /** Returns the offset up to which this reader may read the partition. */
   endOf(partition: Partition): number;
-  /** Returns the partition's wait list in which this reader waits for records at `fetchOffset`. */
+  /** Returns the wait list that this reader joins when it waits for the partition's records at `fetchOffset`. */
   placeAt(partition: Partition, fetchOffset: number): FetchPlace;
   /**
    * Validates the fetch of one partition, and records the progress that a follower reports in it. Returns an error
@@ -123,8 +126,8 @@ class ConsumerReader implements FetchReader {
   }
 
   /**
-   * The limit on response bytes that are copied in memory. It is lower while other clients leave their responses
-   * unread.
+   * The maximum number of bytes per response to copy in memory. The limit is lower while other clients are not reading
+   * their responses.
    */
   get copiedBytes(): number {
     return Math.min(COPIED_BYTES, this.#context.connection.answerBytes ?? COPIED_BYTES);
@@ -236,7 +239,10 @@ class FollowerReader implements FetchReader {
     return false;
   }
 
-  /** Records for throttled followers that are not in sync count against the leader's quota (KIP-73). */
+  /**
+   * If a follower is subject to throttling and is not in sync, the records sent to it count against the leader's quota
+   * (KIP-73).
+   */
   onGiven(partition: Partition, bytes: number): void {
     if (this.#isLimitedAt(partition)) this.#broker.replicas.quotas.leader.record(bytes);
   }

@@ -11,7 +11,7 @@ import type { Partition } from "../replica/partition.ts";
 import { type PartitionRead, readPartition, refusedRead } from "./partition_reads.ts";
 import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
 
-/** From this number of partitions on, reading a request again after a wait may take a millisecond. */
+/** With more partitions than this, repeating a request's reads after a wait may take a millisecond. */
 const MANY_PARTITIONS = 32;
 
 /** A request, its sender and its partitions. */
@@ -20,7 +20,7 @@ export interface Fetch {
   readonly context: RequestContext;
   readonly plan: FetchPlan;
   readonly reader: FetchReader;
-  /** The number of bytes at which the response is sent without further waiting. Never more than `maxBytes`. */
+  /** The response is sent as soon as it has this many bytes. The value is never more than `maxBytes`. */
   readonly minBytes: number;
   /** The maximum size of the response. */
   readonly maxBytes: number;
@@ -55,7 +55,8 @@ export interface Round {
 
 /**
  * Reads the partitions sequentially, because each read reduces the bytes left for the next. `isFirst` is false when the
- * request is read again after waiting. A single partition is read synchronously, unless its records must be loaded.
+ * reads are repeated after a wait. If the request has only one partition, the read is synchronous unless the records
+ * must be loaded.
  */
 export function readRound(
   broker: BrokerContext,
@@ -81,8 +82,8 @@ function* readAll(
   what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
 ): Steps<Round> {
   const count = what.partitions.length;
-  // Yields before a large request is read again. One append may wake many requests, and each should run in its own
-  // event loop iteration.
+  // Yields before repeating the reads of a large request. One append may wake many requests, and each of them should
+  // run in its own event loop iteration.
   if (!what.isFirst && count > MANY_PARTITIONS) yield broker.platform.timers.yield();
   for (let index = 0; index < count; index++) {
     if (index > 0) yield;
@@ -116,8 +117,8 @@ function hasMore(partition: Partition | undefined, { fetchOffset }: FetchedParti
 }
 
 /**
- * Returns whether a partition must be read again even if it does not change, because this read was throttled or has
- * something to report.
+ * Returns whether a partition must be read again even if it does not change. This is the case if `read` was throttled
+ * or has something to report.
  */
 export function isLeftOver(wanted: FetchedPartition, read: PartitionRead): boolean {
   return read.isThrottled || hasNews(wanted, read);
@@ -219,9 +220,9 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * Updates the fetch session after a read, so that the next fetch revisits a partition that has unread records. A
-   * partition whose records went to a follower is skipped until the follower lists it again. A consumer that does not
-   * list the partition gets the same result again.
+   * Updates the fetch session after a read, so that the next fetch revisits a partition that has unread records. If
+   * records were sent to a follower, the partition is skipped until a request of the follower lists it again. A
+   * consumer is different: if its next request does not list the partition, it gets the same result again.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
     const links = this.#fetch.plan.session?.links;
@@ -242,8 +243,8 @@ class RoundBuilder implements Round {
 }
 
 /**
- * Returns the remaining bytes of a response, or 0 if less than one percent of the limit remains. Filling such a small
- * rest would mean searching every other partition for a small batch, perhaps on disk.
+ * Returns how many bytes may still be added to a response, or 0 if that is less than one percent of the limit. To fill
+ * such a small space, the broker would have to search all other partitions for a small batch, perhaps on disk.
  */
 function whatIsLeft(bytes: number, limitBytes: number): number {
   return bytes < limitBytes / 100 ? 0 : bytes;

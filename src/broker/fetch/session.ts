@@ -25,7 +25,7 @@ export interface FetchedPartition {
   toldLogStartOffset: number;
   /** Whether the current request lists this partition. Only then is the follower state in this entry up to date. */
   isNamed: boolean;
-  /** The position in a consumer's session: partitions with lower numbers are read first. */
+  /** The position of this partition in a consumer's session. Partitions with lower numbers are read first. */
   order: number;
 }
 
@@ -56,8 +56,8 @@ export class FetchSession {
   /** Settles when the current read for a request of this session is done; null while no read is in progress. */
   reading: Promise<void> | null = null;
   /**
-   * The inputs besides the partitions that affect a consumer's responses, such as its isolation level, rack and
-   * permissions.
+   * The other inputs that affect a consumer's responses, apart from the partitions. Examples are the consumer's
+   * isolation level, rack and permissions.
    */
   #view: readonly unknown[] = [];
   #lastOrder = 0;
@@ -82,14 +82,17 @@ export class FetchSession {
     }
   }
 
-  /** Moves a partition that is new or had data to the end of the order, so that no partition starves. */
+  /**
+   * Moves a partition to the end of the read order, so that no partition starves. Called for a new partition, and for
+   * one that has just returned data.
+   */
   moveToEnd(partition: FetchedPartition): void {
     partition.order = ++this.#lastOrder;
   }
 
   /**
-   * Marks all partitions as changed if `view` differs from the last request's. `view` lists the other inputs of a
-   * response, such as the client's permissions.
+   * Marks all partitions as changed if `view` has changed since the last request. `view` lists the inputs of a response
+   * apart from the partitions, such as the client's permissions.
    */
   lookFrom(view: readonly unknown[]): void {
     const before = this.#view;

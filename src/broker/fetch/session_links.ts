@@ -68,8 +68,8 @@ class SessionLink implements FetchWaiter {
 
   /**
    * Handles a partition change while no fetch is waiting. A consumer's session then stops listening to the partition,
-   * because one notification is enough until the next fetch. That fetch may never come, because a session outlives its
-   * connection.
+   * because one notification is enough until the next fetch. The next fetch may also never come, because a session
+   * stays alive after its connection has closed.
    */
   #onMissed(isUrgent: boolean): void {
     if (this.#links.isFollower) return;
@@ -92,7 +92,7 @@ export class SessionLinks {
     this.isFollower = isFollower;
   }
 
-  /** Records that the current request lists this partition, so that it is read. */
+  /** Notes that the current request lists this partition, so that the partition is read. */
   name(one: FetchedPartition): void {
     one.isNamed = true;
     this.#changed.add(one);
@@ -104,8 +104,8 @@ export class SessionLinks {
   }
 
   /**
-   * Records that a follower was sent records of this partition. The partition is not read again until the follower
-   * lists it.
+   * Notes that records of this partition were sent to a follower. The partition is not read again until a request of
+   * the follower lists it.
    */
   give(one: FetchedPartition): void {
     one.isNamed = false;
@@ -124,8 +124,9 @@ export class SessionLinks {
   }
 
   /**
-   * Subscribes the session to changes of a partition, just before the partition is read. The wait list `place` is
-   * passed for every read, because the partition may have arrived on this broker after the client added it.
+   * Subscribes the session to changes of a partition, just before the partition is read. The caller passes the wait
+   * list `place` on every read, because the partition may not have been on this broker when the client added it to the
+   * session.
    */
   listen(wanted: FetchedPartition, place: FetchPlace | undefined): void {
     this.#changed.delete(wanted);
@@ -144,8 +145,8 @@ export class SessionLinks {
   }
 
   /**
-   * Returns the changed partitions, except those whose last records a follower has not confirmed yet. For a consumer
-   * they are sorted by `order`, so that recently served partitions come last.
+   * Returns the changed partitions. A partition is left out if the follower has not yet confirmed the records that it
+   * was last sent. For a consumer, the result is sorted by `order`, so that recently served partitions come last.
    */
   toRead(): FetchedPartition[] {
     const found: FetchedPartition[] = [];

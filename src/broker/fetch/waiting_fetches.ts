@@ -9,7 +9,7 @@ import { FetchPlace } from "./watch.ts";
 export class WaitingFetches {
   /** Consumers that wait for the high watermark to move. */
   readonly readers = new FetchPlace();
-  /** Consumers of committed records, that wait for the last stable offset to move. */
+  /** The read_committed consumers, which wait for the last stable offset to move. */
   readonly committedReaders = new FetchPlace();
   /** Consumers that wait for records that are in remote storage only. */
   readonly storedReaders = new FetchPlace();
@@ -17,7 +17,7 @@ export class WaitingFetches {
   readonly replicas = new FetchPlace();
   /** Bytes appended since the high watermark was last at the end of the log. */
   #unreadableBytes = 0;
-  /** The approximate number of bytes below the high watermark that open transactions hold back. */
+  /** The approximate number of bytes that are below the high watermark but are still hidden by open transactions. */
   #unstableBytes = 0;
 
   get size(): number {
@@ -31,8 +31,8 @@ export class WaitingFetches {
   }
 
   /**
-   * Called when this replica becomes leader. If the high watermark is below the log end, the whole log counts as bytes
-   * that waiting fetches cannot read yet.
+   * Called when this replica becomes leader. If the high watermark is below the log end, the size of the whole log is
+   * used as the number of unreadable bytes.
    */
   onLeader(log: PartitionLog): void {
     if (log.highWatermark < log.logEndOffset) this.#unreadableBytes = log.sizeBytes;

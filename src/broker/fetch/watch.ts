@@ -50,7 +50,8 @@ export class FetchPlace {
   /** Notifies all waiters that `bytes` more bytes have become readable. */
   onReadable(bytes: number): void {
     if (this.#watches.size === 0) return;
-    // A satisfied watch removes itself from the set, which a Set allows during iteration.
+    // A watch removes itself from the set when it finishes. This is safe, because a Set allows removal during
+    // iteration.
     for (const watch of this.#watches) watch.onReadable(bytes);
   }
 
@@ -91,7 +92,7 @@ export class FetchWatch implements FetchWaiter {
   readonly isWaiting = true;
   #scheduled = false;
 
-  /** Waits in `places` until a condition of `wait` holds; then calls `finish` once. */
+  /** Waits in the wait lists `places` until one of the conditions in `wait` is met. Then calls `finish` once. */
   constructor(places: readonly FetchPlace[], wait: FetchWait, timers: Timers, finish: () => void) {
     this.#places = places;
     this.#wait = wait;

@@ -11,7 +11,8 @@ type GroupConfigName = keyof typeof groupTable;
 type Limits = readonly [min: BrokerConfigName, max: BrokerConfigName];
 
 /**
- * For each group config: the broker config that is its default, and the broker configs that limit a group's own value.
+ * Maps each group config to the broker config that provides its default. An entry can also name the broker configs that
+ * hold the minimum and maximum for a group's own value.
  */
 const ofBroker: Partial<Record<GroupConfigName, readonly [BrokerConfigName, Limits?]>> = {
   "consumer.session.timeout.ms": ["group.consumer.session.timeout.ms"],

@@ -1,4 +1,6 @@
-/** The group coordinator of a broker: a shard for each `__consumer_offsets` partition that is led here. */
+/**
+ * The group coordinator of a broker. It has one shard for each `__consumer_offsets` partition that this broker leads.
+ */
 
 import { javaUuidFromRandom } from "../../core/bytes/uuid.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
@@ -39,8 +41,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Handles a metadata change: notes when subscription patterns may match other topics, and removes the offsets of
-   * deleted topics.
+   * Handles a metadata change. Removes the offsets of deleted topics, and notes whether subscription patterns may now
+   * match a different set of topics.
    */
   onMetadata(change: MetadataChange): void {
     const gone: DeletedTopic[] = [];
@@ -63,8 +65,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * A counter that increases when topics are created or deleted, or permissions change. Subscription patterns may then
-   * match other topics.
+   * A counter that increases when topics are created or deleted, and when permissions change. After such a change, a
+   * subscription pattern may match a different set of topics.
    */
   get topicsVersion(): number {
     return this.#topicsVersion;
@@ -97,8 +99,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Logs a warning about stored records that this broker keeps but does not support, such as those of streams groups.
-   * Waits until all shards on this broker are loaded, and does not repeat the same warning.
+   * Logs a warning if the log holds records that this broker keeps but does not support, such as the records of streams
+   * groups. The warning is logged only after all shards on this broker are loaded, and is not repeated.
    */
   #tellKept(): void {
     const shards = [...this.shards];

@@ -50,8 +50,8 @@ function encode<M extends Message>(
 const KEPT_TYPES = { first: 17, last: 23, ofMembers: [19, 21, 22] };
 
 /**
- * Decodes a streams group record, which is kept but not served; returns null for any other type. The key is copied,
- * because it is a view into a buffer of the log.
+ * Decodes a streams group record. The broker keeps such records but does not serve streams groups. Returns null for any
+ * other record type. The key is copied, because it is a view into a buffer of the log.
  */
 function keptRecordOf(key: Uint8Array, value: Uint8Array | null): KeptRecord | null {
   const reader = new ByteReader(key);
@@ -66,7 +66,9 @@ function keptRecordOf(key: Uint8Array, value: Uint8Array | null): KeptRecord | n
   };
 }
 
-/** A record type whose key and value have only version 0: its type number and its two message schemas. */
+/**
+ * Describes a record type by its type number and the schemas of its key and value. Both schemas have only version 0.
+ */
 interface RecordType {
   readonly prefix: number;
   readonly key: Message;

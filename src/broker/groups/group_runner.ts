@@ -1,4 +1,4 @@
-/** Runs the group shard of one `__consumer_offsets` partition that is led here. */
+/** Runs the group shard of one `__consumer_offsets` partition that this broker leads. */
 
 import { GroupShard } from "../../coordinator/group/group_shard.ts";
 import { refuseGroupRequest } from "../../coordinator/group/refusal.ts";

@@ -1,6 +1,6 @@
 /**
- * Finds the topics that match the patterns of consumer group members (KIP-848), among the topics that the member may
- * describe.
+ * Finds the topics that match a consumer group member's subscription pattern (KIP-848). Only topics that the member may
+ * describe are considered.
  */
 
 import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
@@ -14,7 +14,10 @@ export interface InvalidPattern {
   readonly problem: string;
 }
 
-/** Returns the sorted names of the topics that match each pattern, or the first invalid pattern. */
+/**
+ * Returns, for each pattern, the sorted names of the matching topics. If any pattern is invalid, returns the first
+ * invalid pattern instead.
+ */
 export function* matchTopics(
   broker: BrokerContext,
   patterns: readonly string[],

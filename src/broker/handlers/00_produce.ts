@@ -79,7 +79,7 @@ function* appendAll(broker: BrokerContext, unadmitted: Attempt): Steps<Answer | 
     for (const data of topic.partitionData) {
       if (isBegun) yield;
       isBegun = true;
-      // Stops if the connection has closed, because the buffer that holds the request was released then.
+      // Stops if the connection has closed, because closing releases the buffer that holds the request.
       if (context.connection.closed) return NO_RESPONSE;
       const appended = appendBatch(broker, topicNameIn(topic, broker, context), data, attempt);
       partitionResponses.push(isSteps(appended) ? yield* appended : appended);

@@ -1,9 +1,11 @@
 /**
- * Fetch (1): reads record batches, waiting until `minBytes` can be read or `maxWaitMs` have passed.
+ * Fetch (1): reads record batches. Waits until `minBytes` bytes can be read or `maxWaitMs` has passed.
  *
  * v7+: incremental sessions (KIP-227). v9+: leader epochs are checked (KIP-320). v12+: divergence of a client's log is
- * reported (KIP-595). v13+: topics by id (KIP-516). At least one batch is returned even above all byte limits;
- * otherwise a consumer could never get past a large batch. A fetch from inside a batch returns the whole batch.
+ * reported (KIP-595). v13+: topics by id (KIP-516).
+ *
+ * The first batch is returned even if it exceeds the byte limits; otherwise a consumer could never get past a large
+ * batch. If the fetch offset is inside a batch, the whole batch is returned.
  */
 
 import { runSteps } from "../../core/work/runner.ts";
@@ -53,8 +55,8 @@ export function fetchHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Handles a Fetch request. Requests of the same session run one at a time. In parallel they could return a partition
- * twice, or answer a follower's older request with newer state.
+ * Handles a Fetch request. Requests of the same session run one at a time. If they ran in parallel, a partition could
+ * be returned twice, or a follower's older request could be answered with newer state.
  */
 function answer(
   broker: BrokerContext,
@@ -63,8 +65,8 @@ function answer(
 ): Answer | Steps<Answer> {
   if (request.isRepair) return answerRepair(broker, request, context);
   const session = broker.fetchSessions.find(request.sessionId);
-  // Ends the wait of the session's previous request. Responses are sent in request order, so that request would block
-  // this one's response.
+  // Ends the wait of the session's previous request. Responses are sent in request order, so the waiting request would
+  // delay the response to the new request.
   if (session?.nextEpoch === request.sessionEpoch) session.links.waiting?.finish();
   const reading = session?.reading ?? null;
   if (reading !== null) return answerAfter(reading, () => answer(broker, request, context));
@@ -181,8 +183,8 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     if (read.isThrottled) session?.links.change(wanted);
     if (plan.incremental && !hasNews(wanted, read)) continue;
     countRead(broker, fetch.reader, wanted, read);
-    // After a diverging epoch, the offsets do not count as sent, because the follower truncates its log and ignores the
-    // rest of the response.
+    // If the response reports a diverging epoch, its offsets do not count as sent. The follower will truncate its log
+    // and ignore the rest of the response.
     const isTaken = read.divergingEpoch === undefined;
     wanted.toldHighWatermark = isTaken ? read.highWatermark : -1;
     wanted.toldLogStartOffset = isTaken ? read.logStartOffset : -1;

@@ -112,8 +112,8 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
   const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
   const answer = (position: Position | number): Answer => {
-    // Returns a retriable error until a new leader's high watermark has caught up. Before that, it may be lower than
-    // offsets that clients have already seen (KIP-207).
+    // Returns a retriable error until a new leader's high watermark has caught up. Until then, the high watermark may
+    // be lower than offsets that clients have already seen (KIP-207).
     if (isBehind && (timestamp === LATEST || position === nowhere)) return refuse(notYet(asked.context));
     return typeof position === "number"
       ? refuse(position)
@@ -176,8 +176,8 @@ async function search(partition: Partition, timestamp: Long): Promise<TimestampS
   const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
   if (stored !== null) return stored;
   const local = await offsetForTimestamp(log, timestamp);
-  // Searches again if the local log start offset has moved. A segment that was deleted locally in the meantime could
-  // have been missed by both the remote and the local search.
+  // Searches again if the local log start offset has moved. In that case a local segment was deleted during the search,
+  // and both the remote search and the local search may have missed it.
   return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
 }
 

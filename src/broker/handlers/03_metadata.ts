@@ -1,11 +1,13 @@
 /**
  * Metadata (3): brokers, the controller, topics and their leaders.
  *
- * v0: an empty list requests all topics; from v1 null requests all topics, and an empty list requests none. v4+:
- * `allowAutoTopicCreation`. v8+: authorized operations (KIP-430), for the cluster up to v10. A client that may not
- * describe a topic does not learn whether it exists; a list of all topics omits it. v10+: topic ids; v12 allows
- * requests by id (KIP-516). A topic that this request creates is returned with its leaders, not with
- * LEADER_NOT_AVAILABLE, unless it was just deleted.
+ * In v0, an empty list requests all topics. From v1, null requests all topics, and an empty list requests none. v4+:
+ * `allowAutoTopicCreation`. v8+: authorized operations (KIP-430); those of the cluster are returned only up to v10.
+ * v10+: topic ids; v12 allows requests by id (KIP-516).
+ *
+ * If a client may not describe a topic, it does not learn whether the topic exists, and the list of all topics omits
+ * the topic. If this request creates a topic, the response has the topic's leaders rather than LEADER_NOT_AVAILABLE.
+ * The exception is a topic that was just deleted.
  */
 
 import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
@@ -79,7 +81,10 @@ async function create(
   return new Map([...refused, ...created]);
 }
 
-/** Returns the requested topics that do not exist and have valid names, up to the limit that one request may create. */
+/**
+ * Returns the requested topics that have valid names but do not exist. Returns at most as many topics as one request
+ * may create.
+ */
 function missingTopics(broker: BrokerContext, request: MetadataRequest, context: RequestContext): string[] {
   const allowed = context.apiVersion < 4 || request.allowAutoTopicCreation;
   if (!allowed || !broker.config.get("auto.create.topics.enable")) return [];
@@ -177,7 +182,7 @@ function describeRequested(
   creations: ReadonlyMap<string, number>,
 ): Topic {
   const { name, topicId } = requested;
-  // The id takes precedence when a client sends both id and name: another topic may have the name by now.
+  // If a client sends both an id and a name, the id is used, because the name may now belong to another topic.
   if (name === null || topicId !== ZERO_UUID) {
     const topic = broker.metadata.topicById(topicId);
     if (topic !== undefined && !broker.access.allows(context, TopicRight.DESCRIBE, topic.name)) {

@@ -7,7 +7,7 @@ import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
-/** Clients choose their names, so longer names are cut to keep the response small. */
+/** Longer names are cut to this length. Clients choose their own names, and long ones would make the response large. */
 const MAX_NAME_LENGTH = 255;
 
 const shortened = (name: string | null) => name?.slice(0, MAX_NAME_LENGTH).toWellFormed() ?? null;

@@ -51,8 +51,8 @@ export function deleteRecordsHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Turns a successful result into KAFKA_STORAGE_ERROR, because the log start offset could not be saved. The error is
- * retriable, since a full disk may have room later.
+ * Turns a successful result into KAFKA_STORAGE_ERROR. Called when the log start offset could not be saved. The error is
+ * retriable, because a full disk may have room later.
  */
 function notSaved(answer: Answer): Answer {
   if (answer.errorCode !== ErrorCode.NONE) return answer;
@@ -83,15 +83,15 @@ async function deleteBelow(
   const outcome = deleted === true || await within(broker.platform.timers, timeoutMs, deleted);
   if (outcome === null) return refuse(ErrorCode.REQUEST_TIMED_OUT);
   if (!outcome) return refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  // Reports a low watermark of at least `target`. The actual value can be lower if a replica that missed the deletion
-  // has just come back.
+  // Reports a low watermark of at least `target`. The actual low watermark can be lower if a replica missed the
+  // deletion and has just come back.
   const lowWatermark = Math.max(target, tier?.startOffset ?? partition.lowWatermark);
   return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
 }
 
 /**
- * Raises the start offset in remote storage, and returns false if that fails. This happens before the local deletion,
- * because later leaders read the start offset from remote storage.
+ * Raises the start offset in remote storage, and returns false if that fails. This is done before the local deletion,
+ * because future leaders of the partition read the start offset from remote storage.
  */
 async function isGivenUpInStore(tier: PartitionTier, offset: number): Promise<boolean> {
   try {

@@ -19,7 +19,7 @@ import { fencedErrorCode } from "../transactions/errors.ts";
 const FIRST_BROKER_VERSION = 4;
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
 const FIRST_FENCED_VERSION = 2;
-/** The `transaction.version` from which brokers add partitions for the client. */
+/** At this `transaction.version` and above, brokers add partitions to a transaction on behalf of the client. */
 const ADDED_BY_BROKERS = 2;
 
 export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
@@ -67,8 +67,8 @@ export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Handles an AddPartitionsToTxn request from a broker that has received transactional records. This broker calls it
- * directly for its own partitions.
+ * Handles an AddPartitionsToTxn request from a broker that has received transactional records. For its own partitions,
+ * the local broker calls this function directly.
  */
 export async function addPartitionsOfBroker(
   broker: BrokerContext,

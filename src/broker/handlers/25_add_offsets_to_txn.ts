@@ -1,6 +1,6 @@
 /**
- * AddOffsetsToTxn (25): announces that a transaction will commit offsets of a group. The transaction must then also be
- * ended in the group's partition of `__consumer_offsets` (KIP-98).
+ * AddOffsetsToTxn (25): announces that a transaction will commit offsets of a group. When the transaction ends, the
+ * group's partition of `__consumer_offsets` must then get a marker too (KIP-98).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,7 +1,7 @@
 /**
  * WriteTxnMarkers (27): a transaction coordinator ends transactions in the partitions that this broker leads (KIP-98).
- * The response is sent when every in-sync replica has the markers. v2+: the transaction's version, which lets a leader
- * detect a late marker of an earlier transaction (KIP-1228).
+ * The response is sent when every in-sync replica has the markers. v2+: the request includes the transaction version,
+ * so that a leader can detect a late marker of an earlier transaction (KIP-1228).
  */
 
 import { begin, type Steps } from "../../core/work/steps.ts";

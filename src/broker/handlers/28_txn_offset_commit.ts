@@ -1,7 +1,7 @@
 /**
- * TxnOffsetCommit (28): stores positions of a group that take effect with a transaction (KIP-98). v3+: as a member of
- * the group (KIP-447). v5+: the broker adds the group's partition to the transaction; in earlier versions the partition
- * must already be in the transaction (KIP-890). v6+: topics by id (KIP-1319).
+ * TxnOffsetCommit (28): stores offsets of a group, which take effect when the transaction commits (KIP-98). v3+: the
+ * client commits as a member of the group (KIP-447). v5+: the broker adds the group's partition to the transaction
+ * (KIP-890). In earlier versions, the partition must already be in the transaction. v6+: topics by id (KIP-1319).
  */
 
 import { appendErrorToResponse } from "../../coordinator/append_error.ts";
@@ -67,8 +67,9 @@ async function commit(
 }
 
 /**
- * Verifies that the group's partition belongs to the transaction; otherwise the transaction would never be ended in
- * that partition. Returns the verification guard for the append (null if none is needed), or an error code.
+ * Verifies that the group's partition belongs to the transaction. If it did not, it would never get the transaction's
+ * marker. On success, returns the verification guard for the append, or null if no guard is needed. On failure, returns
+ * an error code.
  */
 async function admit(
   broker: BrokerContext,

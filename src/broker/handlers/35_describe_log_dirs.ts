@@ -1,7 +1,7 @@
 /**
- * DescribeLogDirs (35): the log directory, its space (v4+, KIP-827) and the sizes of the replicas in it. A request
- * with Sluice's own tagged field also gets the segments and the damage of each replica, and the broker's time. All clients are told
- * which disks are slow.
+ * DescribeLogDirs (35): returns each log directory with its disk space (v4+, KIP-827) and the sizes of its replicas. If
+ * the request has Sluice's own tagged field, the response also includes the broker's time, and each replica's segments
+ * and damage. Every response says which disks are slow.
  */
 
 import { addTo } from "../../core/collections/lists.ts";

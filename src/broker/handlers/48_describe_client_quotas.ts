@@ -32,7 +32,8 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
 
 /**
  * Sorts quota entities into the order in which Kafka returns them, which is the iteration order of its Java hash maps.
- * Kafka iterates either the map of all entities, or the maps that it uses to look up the filter.
+ * Depending on the filter, Kafka iterates either the map of all entities, or its lookup maps for the filter's
+ * components.
  */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);
@@ -40,7 +41,8 @@ function ordered(all: readonly QuotaEntity[], components: readonly Component[]):
   const first = byType.find(({ matchType }) => matchType !== MatchType.SPECIFIED) ?? byType[0];
   if (first === undefined) return entities;
   const found = inMapOrder(entities.filter((one) => matches(one, [first], false)), hashOf, DEFAULT_SLOTS);
-  // Kafka then copies the map. The copy has a table sized for its entries, which changes the iteration order again.
+  // Kafka then copies the map. The copy's hash table is sized for the number of entries, and the new size changes the
+  // iteration order again.
   return inMapOrder(found, hashOf, 2 ** Math.ceil(Math.log2(Math.floor(found.length / 0.75 + 1))));
 }
 
@@ -60,8 +62,8 @@ function valuesOf(limits: QuotaEntity["limits"]) {
 }
 
 function matches({ entity }: QuotaEntity, components: readonly Component[], isStrict: boolean): boolean {
-  // A strict filter matches only entities with exactly its components. So a strict filter without components matches
-  // nothing.
+  // With a strict filter, an entity must have exactly the same components as the filter. So a strict filter without
+  // components matches nothing.
   if (isStrict && entity.length !== components.length) return false;
   return components.every(({ entityType, matchType, match }) => {
     const part = entity.find((one) => one.entityType === entityType);

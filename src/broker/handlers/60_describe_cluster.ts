@@ -47,8 +47,8 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Returns the address to report for a broker. An in-process client gets the registered network address instead of the
- * in-memory one, because it passes the address on to external clients.
+ * Returns the address to report for a broker. An in-process client passes the address on to external clients. So it
+ * gets the broker's registered network address, not the in-memory one.
  */
 function shownAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
   const { local, listener } = context.connection;

@@ -1,7 +1,7 @@
 /**
  * ListTransactions (66): lists the transactional ids that this broker coordinates (KIP-664). v1+: can filter by how
- * long a transaction has been open (KIP-994). v2+: can filter ids by a regular expression (KIP-1152), which uses RE2
- * and so matches in linear time.
+ * long a transaction has been open (KIP-994). v2+: can filter ids by a regular expression (KIP-1152). The expression
+ * runs on RE2, so matching takes linear time.
  */
 
 import type { TransactionSummary } from "../../coordinator/transaction/transaction_shard.ts";

@@ -61,8 +61,8 @@ function* heartbeat(
 }
 
 /**
- * Runs the checks of a heartbeat that do not depend on the group's state. Returns an error response with Kafka's
- * message, or null.
+ * Validates the parts of a heartbeat that do not depend on the group's state. Returns an error response with Kafka's
+ * message, or null if the heartbeat is valid.
  */
 function heartbeatRefusal(
   { access, config }: BrokerContext,

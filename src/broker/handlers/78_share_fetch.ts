@@ -34,7 +34,7 @@ const RECORD_LIMIT_MODE = 1;
  * request in memory.
  */
 const MAX_WAIT_MS = 15 * 60 * 1000;
-/** The maximum number of partitions in a share session that are not yet in this broker's metadata. */
+/** A share session may contain at most this many partitions that are not yet in this broker's metadata. */
 const MAX_UNKNOWN_PARTITIONS = 1_000;
 
 interface Asked extends InSession {
@@ -127,8 +127,8 @@ function updateSession({ metadata }: BrokerContext, { request, session: { partit
 }
 
 /**
- * Acquires records from the session's partitions. Returns a result for each partition that has records or an error, or
- * whose state the client has not been sent yet.
+ * Acquires records from the session's partitions. The result includes each partition that has records or an error. It
+ * also includes each partition whose state has not yet been sent to the client.
  */
 async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]> {
   const { request, context, session } = asked;

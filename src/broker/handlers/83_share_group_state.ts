@@ -40,8 +40,8 @@ export function shareGroupStateHandlers(broker: BrokerContext): Handler[] {
 }
 
 /**
- * Converts a partition's request fields to an operation of the share coordinator. A summary drops the fields, so its
- * leader epoch is not checked.
+ * Converts a partition's request fields to an operation of the share coordinator. A `summary` operation takes no
+ * fields, so the leader epoch in the request is not checked.
  */
 function operationOf(type: string, fields: object): StateOperation {
   return (type === "summary" ? { type } : { ...fields, type }) as StateOperation;

@@ -94,7 +94,7 @@ async function offsetsOf(
   if (topic?.partitions[key.partition] === undefined || key.groupId === "") return offsets;
   const { errorCode, errorMessage, startOffset, leaderEpoch, deliveryCompleteCount } = await shares.states
     .ask(key, { type: "summary" });
-  // Reports the share coordinator's error to the client. Kafka hides this error, so there an unreachable coordinator
+  // Reports the share coordinator's error to the client. Kafka hides this error, so in Kafka an unreachable coordinator
   // looks like a group without offsets.
   if (errorCode !== ErrorCode.NONE) return { ...offsets, errorCode, errorMessage };
   if (startOffset === -1 || deliveryCompleteCount === -1) return { ...offsets, startOffset, leaderEpoch };

@@ -1,7 +1,7 @@
 /**
- * Config checks that only this broker can make, not a controller: whether files are readable, whether addresses are
- * free, and the levels of its loggers. As in Kafka, each resource is rejected separately. Only clients that may change
- * the resource see the reason.
+ * Config checks that must run on this broker and not on a controller. They cover whether files are readable, whether
+ * addresses are free, and the levels of the broker's loggers. As in Kafka, each resource is rejected separately. A
+ * client sees the reason for a rejection only if it may change the resource.
  */
 
 import { applyChanges } from "../../config/changes/alter.ts";

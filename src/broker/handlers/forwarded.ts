@@ -44,8 +44,8 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       const [within, beyond] = withinReach(api, request);
       for (const part of partsOf(api, within, cutting)) {
         if (answers.length > 0) {
-          // Waits until the previous part of the request is applied, so that other clients wait for at most one part
-          // instead of all parts.
+          // Waits until the previous part of the request is applied. Other clients are then delayed by at most one
+          // part, not by the whole request.
           await broker.metadata.whenCaughtUp();
           // Yields to the event loop. If the controller runs in this process, all parts could otherwise run in one
           // iteration.
@@ -54,7 +54,8 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
         answers.push(await ask(broker, api, part, context));
       }
       if (beyond !== null) answers.push(refusalOf(api, beyond, TOO_MANY) as Encodable<A["response"]>);
-      // Waits until this broker has applied the change, because the client may request the new data from it next.
+      // Waits until this broker has applied the change, because the client's next request may ask this broker for the
+      // new data.
       await broker.metadata.whenCaughtUp();
       return joined(answers as object[]) as Encodable<A["response"]>;
     });

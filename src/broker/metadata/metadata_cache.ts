@@ -16,11 +16,11 @@ export class MetadataCache {
   readonly #timers: Timers;
   #image: MetadataImage;
   /**
-   * One callback for each pending `waitFor`. With `givesUp` true it cancels the wait; otherwise it checks the condition
-   * against the current image.
+   * One callback for each pending `waitFor`. If `givesUp` is true, the callback cancels the wait. If it is false, the
+   * callback checks the condition against the current image.
    */
   readonly #waiters = new Set<(givesUp: boolean) => void>();
-  /** Resolves when the newest committed image is applied; null if it already is. */
+  /** Resolves when the newest committed image is applied. Null if that image is already applied. */
   #pending: Promise<void> | null = null;
 
   constructor(clusterId: string, timers: Timers) {

@@ -39,8 +39,8 @@ export class MetadataPublisher {
 
   /**
    * Applies the newest image as soon as it contains this broker's registration. Older images are skipped, because they
-   * can contradict the local logs: after a topic was recreated, they would show the deleted topic while the log belongs
-   * to the new one.
+   * can contradict the local logs. For example, if a topic was recreated, an older image shows the deleted topic, but
+   * the log belongs to the new topic.
    */
   catchUp(): void {
     const { epoch, context: { metadata } } = this.#options;

@@ -16,7 +16,7 @@ import type { DiskSample, GroupPartitionSample, PartitionSample } from "../../me
 import type { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
 
-/** The number of a group's partitions whose lag is computed before yielding to other requests. */
+/** The lag of a group is computed for this many partitions at a time. Other requests run in between. */
 const PARTITIONS_AT_ONCE = 32;
 
 /** The end offset of a partition that has no local replica, as reported by its leader. */
@@ -71,7 +71,7 @@ export class BrokerMetrics {
 
   /**
    * Yields a sample of each group that this broker coordinates. Also yields null regularly, so that the caller can
-   * pause during a large group.
+   * pause while a large group is being sampled.
    */
   *groups(): Generator<CoordinatedGroup | null> {
     const nowMs = this.broker.platform.clock.wallMs();
@@ -88,12 +88,12 @@ export class BrokerMetrics {
     }
   }
 
-  /** The log directories with their disks and the space that partitions use. */
+  /** Returns each log directory with its disk, and the space that the partitions use there. */
   disks({ logBytes }: PartitionTotals): DiskSample[] {
     return this.directories().map((one) => ({ ...one, logBytes: logBytes.get(one.path) ?? 0 }));
   }
 
-  /** Returns the state of each log directory. Its sizes are 0 if the disk's space cannot be read. */
+  /** Returns the state of each log directory. If the disk's space cannot be read, the directory's sizes are 0. */
   directories(): Omit<DiskSample, "logBytes">[] {
     const { replicas, diskGuard, platform } = this.broker;
     const offline = replicas.logs.directoriesWithFailures;
@@ -137,8 +137,8 @@ export class BrokerMetrics {
   }
 
   /**
-   * Returns when a producer's transaction was opened in a partition. Prefers the broker's own history of offsets,
-   * because record timestamps are unreliable.
+   * Returns the time at which a producer's transaction was opened in a partition. Uses the broker's own history of
+   * offsets if possible, because record timestamps are unreliable.
    */
   #openSince(partition: Partition, { currentTxnFirstOffset, lastTimestampMs }: ProducerEntry): number {
     return this.#history.readableSince(partition, currentTxnFirstOffset) ?? lastTimestampMs;
@@ -197,5 +197,5 @@ function spaceOf(ask: () => { totalBytes: number; freeBytes: number }) {
   }
 }
 
-/** As in Kafka, a transaction counts as late once it has been open this much longer than allowed. */
+/** As in Kafka, a transaction counts as late once it has exceeded its allowed duration by this margin. */
 const TIMEOUT_MARGIN_MS = 300_000;

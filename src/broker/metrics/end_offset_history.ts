@@ -1,6 +1,6 @@
 /**
- * Records the high watermarks of partitions over time. This history gives the age of the records that a group has not
- * consumed. The watermarks are sampled about once a second, which adds no cost to appends.
+ * Keeps a history of each partition's high watermark. The history is used to find the age of the records that a group
+ * has not consumed yet. High watermarks are sampled about once a second, so the history adds no cost to appends.
  */
 
 import { partitionPoint } from "../../core/collections/lists.ts";

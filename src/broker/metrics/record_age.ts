@@ -5,7 +5,10 @@ import { partitionPoint } from "../../core/collections/lists.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Segment } from "../../log/segments/segment.ts";
 
-/** The newest timestamp, in Unix milliseconds, at or before the record at `offset`; null when none is known. */
+/**
+ * Returns the newest timestamp among the records up to and including `offset`, in Unix milliseconds. Returns null if no
+ * timestamp is known.
+ */
 export function timestampBefore(log: PartitionLog, offset: number): number | null {
   const { segments } = log;
   const at = segments.indexOf(offset);

@@ -61,8 +61,8 @@ export const shareMetrics: Metrics<BrokerView> = [
 ];
 
 /**
- * Computes each share group's lag from the share coordinator's stored state. A partition leader cannot provide it,
- * because it keeps no state for a group without workers.
+ * Computes each share group's lag from the share coordinator's stored state. Partition leaders cannot provide the lag,
+ * because they keep no state for a group without workers.
  */
 function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
   const lags = new Map<string, number>();

@@ -1,6 +1,6 @@
 /**
- * The checks and transformations that a producer's batch passes before it is appended. The list of steps is rebuilt
- * when a topic's configs change, so a batch pays only for the features that its topic uses.
+ * The checks and transformations that are applied to a producer's batch before it is appended. The list of steps is
+ * rebuilt when a topic's configs change. So a batch goes only through the steps for features that its topic uses.
  */
 
 import type { TopicConfig } from "../../config/table.ts";
@@ -122,8 +122,8 @@ function checkForm({ records, attempt: { request, context } }: Offer): Verdict {
   if (records.length === 0) return refuse(ErrorCode.INVALID_RECORD, "missing record batch");
   const batch = new BatchCursor(records);
   if (!batch.next()) {
-    // Rejects only a truncated batch here; the log reports other faults. The error is INVALID_RECORD, because a retry
-    // could not fix this batch.
+    // A truncated batch is rejected here; all other faults are left to the log. The error is INVALID_RECORD, because a
+    // retry could not fix this batch.
     return batch.fault === "truncated" ? refuse(ErrorCode.INVALID_RECORD, "incomplete record batch") : null;
   }
   if (batch.nextAt < records.length) {

@@ -1,4 +1,4 @@
-/** Maps each reason for which the log can reject an append to a Kafka error code. */
+/** The log can reject an append for several reasons. This file maps each reason to a Kafka error code. */
 
 import type { AppendError } from "../../log/append/append_result.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

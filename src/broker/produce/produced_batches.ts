@@ -28,7 +28,7 @@ export interface Attempt {
   readonly context: RequestContext;
   /** The pending waits for replication or for a flush. The response is sent when all have settled. */
   readonly waits: Promise<void>[];
-  /** The coordinator's results for the partitions of a transaction. */
+  /** The transaction coordinator's verification result for each partition of a transactional request. */
   readonly admissions: Admissions | undefined;
   readonly longBatches: LongBatches;
 }
@@ -122,8 +122,8 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
 }
 
 function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
-  // Avoids the out-of-order error if this broker may have lost leadership, because a new leader may have the missing
-  // records. Producers treat this error as data loss, and librdkafka treats it as fatal.
+  // Does not return the out-of-order error if this broker may have lost leadership, because a new leader may have the
+  // missing records. Producers treat the out-of-order error as data loss, and librdkafka treats it as fatal.
   const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
   const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };
@@ -131,7 +131,10 @@ function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused
   return isWhole(refused) ? { ...refusal, logStartOffset: partition.log.logStartOffset } : refusal;
 }
 
-/** Adds to the request's `waits` what its `acks` setting requires for this batch: replication, or a flush to disk. */
+/**
+ * Adds a wait for this batch to the request's `waits`. Depending on `acks`, the request waits for replication or for a
+ * flush to disk.
+ */
 function awaitAcks(
   broker: BrokerContext,
   partition: Partition,
@@ -161,7 +164,7 @@ function errorOfWait(partition: Partition, outcome: boolean | null): number {
   if (outcome === false) {
     return partition.log.offline === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.KAFKA_STORAGE_ERROR;
   }
-  // All in-sync replicas have the batch, but there may now be fewer of them than min.insync.replicas.
+  // All in-sync replicas have the batch, but the ISR may have shrunk below min.insync.replicas in the meantime.
   return partition.hasEnoughInSync ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
 }
 
@@ -176,8 +179,8 @@ function accepted(index: number, result: Extract<AppendResult, { error: null }>)
 }
 
 /**
- * Returns whether the log rejected the batch because of its records or producer state, and not because of its size, its
- * checksum or a disk error.
+ * Returns true if the log rejected the batch because of its records or the producer's state. Returns false if the
+ * reason was the batch's size, its checksum or a disk error.
  */
 function isWhole({ error }: AppendRefused): boolean {
   return error !== "corrupt-message" && error !== "message-too-large" && error !== "record-list-too-large" &&

@@ -1,6 +1,6 @@
 /**
- * Checks writes to the topic of deployed stream programs. Brokers execute its contents, so a write needs ALTER on the
- * cluster, and the broker adds the sender to each record.
+ * Checks writes to the topic that holds the deployed stream programs. Brokers execute the contents of this topic. So a
+ * write needs ALTER on the cluster, and the broker adds the sender's identity to each record.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -14,8 +14,9 @@ import { type Principal, principalText } from "../../security/principal.ts";
 import type { Access, Asker } from "../../server/access/access.ts";
 
 /**
- * Returns whether the client may write to the programs topic. Brokers may, because they report the status of programs
- * there. A client with a delegation token may not, because a program would outlive the token.
+ * Returns whether the client may write to the programs topic. Brokers are allowed, because they report the status of
+ * programs there. A client with a delegation token is not allowed, because its program would keep running after the
+ * token has expired.
  */
 export function mayWritePrograms(access: Access, asker: Asker): boolean {
   if (access.has(asker, ClusterRight.CLUSTER_ACTION)) return true;

@@ -1,6 +1,6 @@
 /**
- * Checks that the records of a batch refer to schemas that are registered for their topic, where the topic requires
- * that. Tombstones and missing keys need no schema.
+ * For topics that require it, checks that each record of a batch refers to a schema that is registered for the topic.
+ * Tombstones and missing keys need no schema.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -88,8 +88,8 @@ class BatchCheck {
   readonly #schemas: RegisteredSchemas;
   #group: Open[] = [];
   /**
-   * Whether the schema cache was refreshed for this batch, so that it has every schema registered before the batch
-   * arrived.
+   * Whether the schema cache was refreshed for this batch. If so, the cache has all schemas that were registered before
+   * the batch arrived.
    */
   #isFresh = false;
   #isAtLimit = false;
@@ -159,15 +159,15 @@ class BatchCheck {
     return this.#checksData || strategy !== "TopicNameStrategy";
   }
 
-  /** Whether the schema is known to be registered under `subject`, or under any subject if that is null. */
+  /** Whether the schema is known to be registered under `subject`. If `subject` is null, any subject counts. */
   #isOf({ schema: name }: SchemaData, subject: string | null): boolean {
     const schema = this.#schemas.find(name);
     return schema !== null && (subject === null || schema.isOf(subject));
   }
 
   /**
-   * Refreshes the schema cache, then checks whether the schema is registered under `subject`. If not, rejects the
-   * record and returns false.
+   * Refreshes the schema cache, then checks whether the schema is registered under `subject`. If the schema is not
+   * registered there, rejects the record and returns false.
    */
   async #isOfNow(open: Open, subject: string | null): Promise<boolean> {
     if (!this.#isFresh) await this.#schemas.refresh();

@@ -37,8 +37,8 @@ export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
 }
 
 /**
- * Returns the subject name strategy from the Confluent and Redpanda variants of the config. A value other than the
- * default, `TopicNameStrategy`, wins.
+ * Returns the subject name strategy. The config exists under both a Confluent name and a Redpanda name. If one of them
+ * is set to something other than the default, `TopicNameStrategy`, that value is used.
  */
 function strategyOf(names: readonly string[]): SubjectNameStrategy {
   const chosen = names.map((name) => name.slice(name.lastIndexOf(".") + 1) as SubjectNameStrategy);

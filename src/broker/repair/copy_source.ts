@@ -15,7 +15,10 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 
 const STORE = "remote storage";
 
-/** What another replica has for the first part of a missing offset range. That part ends at the offset `to`. */
+/**
+ * The data that another replica holds for a missing offset range. It covers only the start of the range, up to the
+ * offset `to`.
+ */
 type Holding =
   | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
   /** The replica's log has no batch at these offsets, and the replica knows of no damage. */
@@ -59,8 +62,8 @@ export async function findCopy(
 }
 
 /**
- * Looks for a copy of the range in remote storage. A segment that is completely missing is not downloaded, because
- * consumers can read it remotely.
+ * Looks for a copy of the range in remote storage. If a whole segment is missing locally, it is not downloaded, because
+ * consumers can read it from remote storage.
  */
 async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy> {
   const { log, tier } = partition;
@@ -115,7 +118,8 @@ function holdingOf(
     return { kind: end <= sameUpTo || isOurs(cursor) ? "gap" : "nothing", to: end };
   }
   if (isPlaceholder(cursor)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
-  // Accepts a first batch that begins before `from` if `from` is the log start offset, which may lie inside a batch.
+  // The log start offset may lie inside a batch. So if `from` is the log start offset, the first batch may begin before
+  // `from`.
   let end = from === log.logStartOffset ? Math.min(from, cursor.baseOffset) : from;
   let bytes = 0;
   do {

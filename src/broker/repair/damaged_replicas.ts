@@ -1,8 +1,9 @@
 /**
  * Repairs replicas whose log is damaged, offline or short (missing its last records). Such a replica is reported to the
- * controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858). The controller then removes it from the
- * ISR and elects another leader. If it is the last in-sync replica, it stays and serves the records that it has. In
- * both cases it is repaired from the other replicas. Kafka leaves this to the operator.
+ * controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858). The controller then removes the replica
+ * from the ISR and elects another leader. The exception is the last in-sync replica, which stays in the ISR and serves
+ * the records that it has. In both cases, the missing records are copied from the other replicas. Kafka leaves this
+ * repair to the operator.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -44,7 +45,7 @@ const FIRST_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 2_000;
 /** The interval of attempts to open an offline log. */
 const REOPEN_MS = 2_000;
-/** How long the directory of an open log may be missing before the log starts again from scratch. */
+/** If the directory of an open log is missing for this long, the log starts again from scratch. */
 const ABSENT_MS = 60_000;
 /**
  * How many repairs and how many log end checks may run at once. A repair reads and writes whole segments, while an end
@@ -58,8 +59,8 @@ interface Care {
   /** Ends the pause between two attempts. */
   wake: () => void;
   /**
-   * When the log was first seen offline (`offlineSinceMs`), and when reopening it was last tried (`triedMs`), in
-   * monotonic milliseconds.
+   * `offlineSinceMs` is the time at which the log was first seen offline. `triedMs` is the time of the last attempt to
+   * reopen it. Both are in monotonic milliseconds.
    */
   offlineSinceMs: number | null;
   triedMs: number;
@@ -82,8 +83,8 @@ export class DamagedReplicas {
     if (!this.#cares.has(partition)) return false;
     const { state, localId, log } = partition;
     const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
-    // A log that lacks only its last records needs no repair. It is reported as lost just to remove it from the ISR,
-    // which it rejoins once it has caught up.
+    // A log that lacks only its last records needs no repair. The replica is reported as lost only so that it leaves
+    // the ISR. It rejoins the ISR once it has caught up.
     if (!log.integrity.needsRepair && !this.#parts.logs.mayReopen(log)) {
       return log.isShort && isHeld && state.isr.includes(localId);
     }
@@ -111,12 +112,15 @@ export class DamagedReplicas {
     void this.#run(partition, care);
   }
 
-  /** Ends all back-offs. Called when a broker with a copy may have started, or when this broker is stopping. */
+  /**
+   * Ends all back-offs. Called when this broker is stopping, or when a broker that has a copy of the missing records
+   * may have started.
+   */
   wake(): void {
     for (const care of this.#cares.values()) care.wake();
   }
 
-  /** Records that an operator has accepted the loss of the records that this replica lacks. Throws DiskError. */
+  /** Notes that an operator has accepted the loss of this replica's missing records. Throws DiskError. */
   async acceptLoss(partition: Partition): Promise<void> {
     const missing = missingRecords(partition.log);
     if (missing.length === 0) return;

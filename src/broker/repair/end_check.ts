@@ -1,7 +1,7 @@
 /**
- * An elected replica that may have lost its last records copies them from the other replicas before it leads. Otherwise
- * the other replicas would truncate their logs to match, and the last copies would be lost. This is the unclean
- * recovery of KIP-966, done by the elected replica.
+ * A newly elected replica may have lost its last records. If so, it copies them from the other replicas before it
+ * starts to lead. Without this step, the other replicas would truncate their logs to match the new leader, and the last
+ * copies would be lost. This is the unclean recovery of KIP-966, done by the elected replica.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -21,8 +21,9 @@ type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
  * Asks every live replica for its log end, and copies the records that the local log lacks. If the local log is known
- * to be short, the check completes only when all replicas have responded or an operator has accepted the loss. Offsets
- * that no replica has are then marked for repair, so that new records do not reuse them. Throws DiskError.
+ * to have lost its last records, the check completes only when all replicas have responded or an operator has accepted
+ * the loss. If no replica has some of the offsets, they are then marked for repair, so that new records do not reuse
+ * them. Throws DiskError.
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
@@ -61,7 +62,7 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   const common = commonEnd(own, other);
   const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
-  // Clients may have seen the records that this leader has committed, so those are never replaced.
+  // Never replaces records that this leader has committed, because clients may have seen them.
   if (partition.repeatsEndCheck && common < partition.log.highWatermark) return null;
   // If the other replica has a later epoch, its records replace ours from the point of divergence. That epoch's leader
   // had all committed records, so our diverging records were never committed.
@@ -69,8 +70,8 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
 }
 
 /**
- * If all records of a log were deleted, returns its epoch at that time. Returns -1 for other logs, or if the epoch is
- * unknown.
+ * For a log whose records have all been deleted, returns the leader epoch that the log had at the deletion. Returns -1
+ * for any other log, or if the epoch is unknown.
  */
 function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
   const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
@@ -78,8 +79,8 @@ function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderE
 }
 
 /**
- * Copies the records that another replica has beyond the end of this log. False when the copy was interrupted. Throws
- * DiskError.
+ * Copies the records that another replica has beyond the end of this log. Returns false if the copy was interrupted.
+ * Throws DiskError.
  */
 async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswer): Promise<boolean> {
   const { log } = partition;

@@ -21,8 +21,8 @@ import type { Peers } from "../peers.ts";
  */
 const DEBUGGING_REPLICA_ID = -2;
 /**
- * Timeouts of requests to other replicas. A probe returns no records and has a short timeout, because a new leader
- * waits for it. A copy returns records and may take longer.
+ * Timeouts of requests to other replicas. A probe request returns no records. Its timeout is short, because a new
+ * leader is waiting for the response. A copy request returns records and may take longer.
  */
 const PROBE_TIMEOUT_MS = 2_000;
 const COPY_TIMEOUT_MS = 15_000;
@@ -38,7 +38,7 @@ export interface ReplicaAnswer extends History {
   readonly id: NodeId;
   readonly logStartOffset: number;
   readonly highWatermark: number;
-  /** If the replica lacks the requested offset, the end of the missing range. Otherwise -1. */
+  /** If the replica lacks the requested offset, this is the end of the missing range. Otherwise it is -1. */
   readonly missingTo: number;
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
@@ -97,7 +97,8 @@ export class OtherReplicas {
       const { logStartOffset, highWatermark } = data;
       return {
         ...{ id, logStartOffset, highWatermark, missingTo: response.missingTo },
-        // Kafka and older Sluice releases report neither the log end offset nor the epochs, so both have a fallback.
+        // Uses fallback values for the log end offset and the epochs, because Kafka and older Sluice releases do not
+        // report them.
         logEndOffset: Math.max(response.logEndOffset, highWatermark),
         epochs: response.epochs ?? [],
         batches: soundBatches(data.records ?? new Uint8Array(0)),
@@ -128,8 +129,8 @@ export function lastEpochOf({ epochs, logEndOffset }: History): number {
 }
 
 /**
- * The offset below which two logs are identical; 0 if they share no record. They are identical below an offset if both
- * got the preceding record from the same leader (KIP-101).
+ * Returns the offset up to which two logs are identical, or 0 if they share no record. If both logs got a record from
+ * the same leader, they are identical up to and including that record (KIP-101).
  */
 export function commonEnd(one: History, other: History): number {
   const spans = ({ epochs, logEndOffset }: History) =>

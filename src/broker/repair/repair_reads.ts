@@ -51,8 +51,8 @@ export async function answerRepair(
       partitions: [{ ...answer, abortedTransactions: null, records: read.records }],
     }],
     logEndOffset,
-    // The end of the range for which this replica has no batches. Besides a damaged range, this covers offsets whose
-    // batches compaction has removed.
+    // The end of the offset range for which this replica has no batches. The batches may be damaged, or compaction may
+    // have removed them.
     missingTo: missing?.to ??
       (read === NO_RECORDS && isThere && partitionMaxBytes > 0
         ? log.integrity.unreadableFrom(fetchOffset)?.from ?? logEndOffset

@@ -15,7 +15,9 @@ export class OffsetWaiters {
     return this.#waiters.size;
   }
 
-  /** Resolves with true when `offset` is passed, with false when the partition is no longer led here. */
+  /**
+   * Resolves with true when `offset` is passed. Resolves with false if this broker stops leading the partition first.
+   */
   wait(offset: number): Promise<boolean> {
     return new Promise((settle) => this.#waiters.pushLast({ offset, settle }));
   }

@@ -30,9 +30,9 @@ import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/le
 
 const SINGLE_REPLICA = 1;
 /**
- * How long a leader that compares its log end with the other replicas waits for a follower that was ahead of it. The
- * follower may never respond: a starting broker fetches before it serves requests, and Kafka and older Sluice releases
- * do not serve repair fetches.
+ * If a follower is ahead of the leader, the leader repeats its end check. This is how long it then waits for that
+ * follower's response. The follower may never respond. A starting broker fetches before it serves requests, and Kafka
+ * and older Sluice releases do not serve repair fetches.
  */
 const AHEAD_TIMEOUT_MS = 10_000;
 const NOBODY: readonly NodeId[] = [];
@@ -54,7 +54,7 @@ export class Partition {
   readonly #deletions = new OffsetWaiters();
   #state: PartitionImage;
   #isLeader = false;
-  /** Whether this broker has the only replica, so that it alone moves the high watermark. */
+  /** Whether this broker has the only replica. If so, the high watermark depends on no other broker. */
   #alone = false;
   /** The followers of this leader; null on a follower and on the only replica. */
   #leading: LeaderState | null = null;
@@ -62,11 +62,14 @@ export class Partition {
   #cutting: Promise<void> | null = null;
   #isPaused = false;
   #isEndCheckDue = false;
-  /** The replicas whose log end this broker has compared, or tried to compare, with its own since it was elected. */
+  /**
+   * The replicas that this broker has covered in an end check since it was elected. A replica counts even if the
+   * comparison was only attempted.
+   */
   #comparedWith: readonly NodeId[] = NOBODY;
   /**
-   * The last follower that had records beyond this leader's log end, and the deadline for its response to the end
-   * check.
+   * The most recent follower that had records beyond this leader's log end. Also holds the deadline by which that
+   * follower must respond to the end check.
    */
   #ahead: { readonly id: NodeId; readonly untilMs: number } | null = null;
   #closed = false;
@@ -94,7 +97,10 @@ export class Partition {
     return this.#log;
   }
 
-  /** Switches to another log object: either the complete copy in another log directory, or the reopened log. */
+  /**
+   * Switches to another log object. This is either a finished copy of the log in another log directory, or the same log
+   * after it was reopened.
+   */
   useLog(copy: PartitionLog): void {
     this.#log = copy;
     // Requests that waited for a flush of the old log now wait for a flush of the copy.
@@ -129,8 +135,8 @@ export class Partition {
   }
 
   /**
-   * The log start offset that is reported to consumers. It is -1 (unknown) until the remote segments are loaded. It is
-   * also -1 on followers, which know only their local log.
+   * The log start offset that is reported to consumers. It is -1 (unknown) until the list of remote segments is loaded.
+   * It is also -1 on followers, which know only their local log.
    */
   get toldStartOffset(): number {
     const isKnown = this.tier?.isLoaded ?? (this.#isLeader || this.log.config.tier === null);
@@ -167,14 +173,17 @@ export class Partition {
     return this.#isPaused;
   }
 
-  /** Whether this broker is elected, and has to compare the end of its log with the other replicas before it leads. */
+  /**
+   * Whether this broker was elected but may not lead yet, because it must first compare its log end with those of the
+   * other replicas.
+   */
   get awaitsEndCheck(): boolean {
     return this.#isElected && (this.#isEndCheckDue || this.#log.isShort);
   }
 
   /**
-   * Whether this broker had already started to lead and is now comparing its log end again, because a follower turned
-   * out to be ahead.
+   * Whether this broker is repeating its end check. This happens when a follower turns out to be ahead after the broker
+   * has started to lead.
    */
   get repeatsEndCheck(): boolean {
     return this.#ahead !== null;
@@ -197,7 +206,10 @@ export class Partition {
     if (this.#isLeader) this.#advance();
   }
 
-  /** Applies the partition's next state from the metadata log, or from the controller's response to its leader. */
+  /**
+   * Applies the partition's next state. The state comes from the metadata log or, on the leader, from a response of the
+   * controller.
+   */
   update(state: PartitionImage): void {
     // Ignores an older state. The controller's response may have delivered a newer state before the metadata log did.
     if (state.partitionEpoch < this.#state.partitionEpoch) return;
@@ -226,8 +238,8 @@ export class Partition {
   }
 
   /**
-   * NONE if the client's leader epoch is current; otherwise the error code that makes it refresh its metadata
-   * (KIP-320).
+   * Returns NONE if the client's leader epoch is current. Otherwise returns an error code that makes the client refresh
+   * its metadata (KIP-320).
    */
   checkLeaderEpoch(clientEpoch: number): number {
     if (!this.isLeader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -362,8 +374,8 @@ export class Partition {
   }
 
   /**
-   * Returns whether an ISR proposal is still current: this broker is still the elected leader, and the partition's
-   * state has not changed since.
+   * Returns whether an ISR proposal is still current. It is current if this broker is still the elected leader, and the
+   * partition's state has not changed since the proposal was made.
    */
   isCurrent({ leaderEpoch, partitionEpoch, members }: IsrProposal): boolean {
     return this.#isElected && leaderEpoch === this.#state.leaderEpoch &&
@@ -455,8 +467,8 @@ export class Partition {
   }
 
   /**
-   * Completes the end check, in which an elected replica compares its log end with the other replicas. `compared` lists
-   * those that responded.
+   * Completes the end check, in which an elected replica compares its log end with those of the other replicas.
+   * `compared` lists the replicas that responded.
    */
   onEndChecked(compared: readonly NodeId[]): void {
     const ahead = this.#ahead;
@@ -471,8 +483,8 @@ export class Partition {
   }
 
   /**
-   * Handles a follower that has records beyond this leader's log. If this log may have lost those records, the leader
-   * compares log ends again and returns true: the follower must not truncate yet.
+   * Handles a follower that has records beyond this leader's log end. If the leader may have lost those records, it
+   * repeats the end check and this method returns true. The follower must then not truncate its log yet.
    */
   onFollowerAhead(id: NodeId): boolean {
     if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
@@ -495,8 +507,8 @@ export class Partition {
     this.#alone = state.replicas.length === SINGLE_REPLICA;
     if (this.#isElected && before?.leader !== state.leader) {
       this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      // After an unclean election, all replicas count as already compared, because such an election gives up the
-      // records of the replicas that are down.
+      // After an unclean election, no end check is needed, so all replicas are marked as compared. Such an election
+      // deliberately gives up the records of the replicas that are down.
       const isGivenUp = state.leaderRecoveryState !== 0 &&
         before?.lastKnownElr.includes(state.leader) === false;
       this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
@@ -521,8 +533,8 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // Flushes the records that this replica appended as a follower. With `flush.messages=1` they can be committed only
-    // after a flush, and nothing else may start one.
+    // Flushes the records that this replica appended as a follower. With `flush.messages=1`, they can be committed only
+    // after a flush. Without this call, that flush might never start.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 
@@ -540,7 +552,10 @@ export class Partition {
     return this.acksNeedFlush ? this.log.flushedOffset : this.log.logEndOffset;
   }
 
-  /** The leader's current high watermark, log end offset and time, against which followers are checked. */
+  /**
+   * The leader's current high watermark, its log end offset, and the current time. Followers are checked against these
+   * values.
+   */
   get #point(): LeaderPoint {
     const nowMs = this.#context.clock.monotonicMs();
     return { highWatermark: this.highWatermark, endOffset: this.log.logEndOffset, nowMs };
@@ -563,8 +578,8 @@ export class Partition {
 
   #replicatedOffset(): number {
     if (this.#alone) return this.#localEndOffset();
-    // Holds the high watermark while the ISR is below min.insync.replicas. Otherwise an eligible leader replica (ELR,
-    // KIP-966) could lack committed records.
+    // Does not advance the high watermark while the ISR is smaller than min.insync.replicas. If it advanced, an
+    // eligible leader replica (ELR, KIP-966) could lack committed records.
     if (this.#leading === null || !this.hasEnoughInSync) return -1;
     const nowMs = this.#context.clock.monotonicMs();
     return this.#leading.replicatedOffset(this.#localEndOffset(), this.log.logEndOffset, nowMs);

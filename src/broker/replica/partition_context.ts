@@ -21,8 +21,8 @@ export interface PartitionSettings {
   /** The steps that producer batches pass before the append. */
   readonly admission: Admission;
   /**
-   * Whether replication is throttled on the leader side and on the follower side while a replica is out of sync
-   * (KIP-73).
+   * Whether the replication of an out-of-sync replica is throttled (KIP-73). The leader side and the follower side have
+   * separate flags.
    */
   readonly throttled: ThrottledSides;
 }
@@ -33,7 +33,10 @@ export interface PartitionContext extends LeaderContext {
   readonly counters: BrokerCounters;
   /** Called when the leader wants to change the ISR. {@link Partition.proposeIsr} returns the new ISR. */
   readonly onIsrWish: (partition: Partition) => void;
-  /** Called when the partition starts or suspends its role without a metadata change. */
+  /**
+   * Called when the partition starts or suspends its role as leader or follower, and the cause is not a metadata
+   * change.
+   */
   readonly onLateRole: (partition: Partition) => void;
   /** Called when the partition's log is damaged or has gone offline. */
   readonly onDamaged: (partition: Partition) => void;

@@ -1,4 +1,4 @@
-/** The partitions this broker holds replicas of, kept in step with the metadata log. */
+/** Manages the partitions that have a replica on this broker, and keeps them up to date with the metadata log. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { TopicConfig } from "../../config/table.ts";
@@ -37,7 +37,7 @@ export interface ReplicaManagerParts
     Pick<BrokerContext, "nodeId" | "config" | "logger" | "metadata">,
     Pick<Platform, "clock" | "timers"> {
   readonly logs: LogManager;
-  /** Whether the disk of a log directory of this broker has failed. */
+  /** Returns whether the disk that holds the given log directory has failed. */
   readonly hasFailed: (directory: Uuid) => boolean;
   readonly events: ReplicaEvents;
 }
@@ -48,7 +48,7 @@ export interface ReplicaEvents {
   readonly onIsrWish: (partition: Partition) => void;
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
-  /** Called when a partition becomes leader or follower late, after the metadata change was already applied. */
+  /** Called when a partition gets its leader or follower role late, that is, after the metadata change was applied. */
   readonly onLateRole: (partition: Partition) => void;
   /** Called when a partition is opened late, because its log could not be opened earlier. */
   readonly onLate: (partition: Partition) => void;
@@ -78,7 +78,7 @@ interface HostedTopic {
 interface Unopened {
   /** The partition's leader, replicas and ISR from the metadata. */
   readonly state: PartitionImage;
-  /** Whether the failure is transient (too many open files, or no disk space), so the open is retried. */
+  /** Whether the failure is transient (too many open files, or no disk space). If so, opening the log is retried. */
   readonly isPassing: boolean;
 }
 
@@ -182,7 +182,7 @@ export class ReplicaManager {
     return this.#byId.get(topicId)?.partitions[index];
   }
 
-  /** The partition if it is led here; otherwise the error code for the client. */
+  /** Returns the partition if this broker leads it. Otherwise returns the error code for the client. */
   leaderOf(topic: string, index: number): Partition | number {
     const partition = this.find(topic, index);
     if (partition?.isLeader === true) return partition;
@@ -234,8 +234,9 @@ export class ReplicaManager {
   }
 
   /**
-   * Renames stray logs: those that the metadata does not assign to this broker. Usually their topics were deleted while
-   * this broker was down. As in Kafka, they are not deleted, because the metadata might belong to another cluster.
+   * Renames stray logs, which are logs that the metadata does not assign to this broker. Usually their topics were
+   * deleted while this broker was down. As in Kafka, stray logs are kept on disk, because the metadata might belong to
+   * another cluster.
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
@@ -274,8 +275,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Returns whether a replica may be in the ISR. It may not if its broker is fenced, is stopping or has restarted since
-   * the fetch, or if its log directory is full or offline.
+   * Returns whether a replica may be in the ISR. The result is false if the replica's broker is fenced, is stopping or
+   * has restarted since the fetch. It is also false if the replica's log directory is full or offline.
    */
   #isEligible(id: NodeId, brokerEpoch: number, directory: Uuid): boolean {
     const broker = this.#parts.metadata.image.brokers.get(id);
@@ -285,8 +286,8 @@ export class ReplicaManager {
   }
 
   /**
-   * The error code for a partition that exists but is not served here. `hosted` is its topic, if this broker has any of
-   * its partitions.
+   * Returns the error code for a partition that exists but that this broker does not serve. `hosted` is the partition's
+   * topic, or undefined if this broker has no partition of that topic.
    */
   #whyNotHere(hosted: HostedTopic | undefined, index: number): number {
     if (hosted === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -349,7 +350,10 @@ export class ReplicaManager {
     }
   }
 
-  /** Opens the logs that failed for lack of open files or disk space. Stops at the first one that fails again. */
+  /**
+   * Retries the logs that could not be opened because too many files were open or the disk was full. Stops at the first
+   * log that fails again.
+   */
   #openPassed(): void {
     this.#openAgain = null;
     for (const hosted of this.#byId.values()) {

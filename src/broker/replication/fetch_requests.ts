@@ -1,6 +1,7 @@
 /**
- * The follower's side of an incremental fetch session (KIP-227). Each request lists only the partitions whose state the
- * leader does not know yet, and the partitions to remove. Idle partitions cost nothing.
+ * The follower's side of an incremental fetch session (KIP-227). A request lists only two kinds of partitions: those
+ * whose current state the leader does not know yet, and those to remove from the session. So idle partitions cost
+ * nothing.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -112,8 +113,8 @@ export class FetchRequests {
       one.sentOffset = log.logEndOffset;
       one.sentLogStartOffset = log.logStartOffset;
       one.sentIn = this.#count;
-      // Takes the partition off the forgotten list. A request must not both list and forget a partition, which could
-      // happen after a leader epoch change.
+      // Takes the partition off the forgotten list. After a leader epoch change, a request could otherwise both list
+      // and forget the same partition, which is not allowed.
       if (this.#forgotten.size > 0) this.#forgotten.delete(keyOf(one));
       addTo(byTopic, partition.topicId, {
         partition: partition.index,

@@ -29,7 +29,7 @@ export type Taken =
 export class FollowedPartition {
   readonly partition: Partition;
   readonly leaderEpoch: number;
-  /** The partition's fetch offset in the session; -1 while the partition is not in the session. */
+  /** The partition's fetch offset in the fetch session. It is -1 while the partition is not part of that session. */
   sentOffset = -1;
   sentLogStartOffset = -1;
   /** The number of the request that set `sentOffset`. */
@@ -100,9 +100,9 @@ export class FollowedPartition {
   }
 
   /**
-   * Applies the leader's high watermark and log start offset from a response whose records are skipped. The fetch
-   * session would not send these offsets again. Returns whether the follower's new log start offset must be reported to
-   * the leader.
+   * Handles a response whose records are skipped. The leader's high watermark and log start offset are still applied,
+   * because the fetch session would not send them again. Returns whether the follower must report a new log start
+   * offset to the leader.
    */
   takeProgress(data: FetchedData): boolean {
     const isTrue = this.isActive && this.isReady && this.#isMatched && data.errorCode === ErrorCode.NONE;
@@ -119,13 +119,13 @@ export class FollowedPartition {
   }
 
   /**
-   * Detects a fetched batch that spans the local log end, after the leader has deleted all records of the local log
-   * (DeleteRecords). Returns the batch's base offset, or -1 if that is not the case.
+   * Returns the base offset of the first fetched batch if that batch spans the local log end. This applies only after
+   * the leader has deleted all the offsets that the local log holds (DeleteRecords). Returns -1 in all other cases.
    */
   startOfSplitBatch({ records, logStartOffset }: FetchedData): number {
     const { log } = this.partition;
-    // Treats the local log as empty if the leader has deleted all its records. Those records need not match the
-    // leader's batches.
+    // Treats the local log as empty if the leader has deleted all the offsets that the local log holds. The local
+    // records then need not match the leader's batches.
     const isEmpty = log.logEndOffset <= Math.max(log.logStartOffset, logStartOffset);
     if (records === null || records.length === 0 || !isEmpty) return -1;
     const batch = new BatchView(records);
@@ -134,8 +134,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Replaces the local log with the fetched records, whose first batch begins at `offset`. That offset is below the
-   * leader's log start offset, so fetching from it again would fail as out of range.
+   * Replaces the local log with the fetched records, whose first batch begins at `offset`. The records cannot be
+   * fetched again from `offset`: it is below the leader's log start offset, so the fetch would fail as out of range.
    */
   async startWith(offset: number, data: FetchedData): Promise<Taken> {
     const { log } = this.partition;

@@ -19,7 +19,7 @@ export class FollowerProgress {
   logStartOffset = -1;
   /** The broker epoch in the follower's last fetch; -1 if it is unknown. */
   brokerEpoch = -1;
-  /** When the follower was last caught up, in monotonic milliseconds; -Infinity if never. */
+  /** The time at which the follower was last caught up, in monotonic milliseconds; -Infinity if it never was. */
   caughtUpMs: number;
   /** Whether the high watermark waits for this follower: it is in the ISR, or about to join it. */
   counts = false;
@@ -33,9 +33,9 @@ export class FollowerProgress {
   }
 
   /**
-   * Records a fetch of the follower. If it has reached the offset where the leader's log ended at its previous fetch,
-   * it counts as caught up as of that fetch. Otherwise a follower of a busy partition would never appear caught up
-   * (KAFKA-1546).
+   * Updates the follower's progress from a fetch. The follower may have reached the log end offset that the leader had
+   * at the previous fetch. If so, it counts as caught up at the time of the previous fetch. Without this rule, a
+   * follower of a busy partition would never appear caught up (KAFKA-1546).
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): void {
     const { fetchOffset } = fetch;

@@ -24,7 +24,7 @@ export interface IsrManagerParts
   readonly broker: () => { readonly id: number; readonly epoch: number };
   readonly partitions: () => Iterable<Partition>;
   readonly counters: BrokerCounters;
-  /** The value of `replica.lag.time.max.ms`. Followers are checked for lag twice per such interval. */
+  /** The value of `replica.lag.time.max.ms`. Followers are checked for lag twice within this time. */
   readonly maxLagMs: number;
 }
 
@@ -44,7 +44,7 @@ export class IsrManager {
   #wishing = new Set<Partition>();
   /** ISR changes with an unknown outcome. The controller may have applied them, so they are sent again unchanged. */
   #unsettled: Wish[] = [];
-  /** Partitions whose ISR the last response has changed. */
+  /** The partitions whose ISR was changed by the last response. */
   #changed: string[] = [];
   #isAsking = false;
   #mustPause = false;
@@ -148,8 +148,8 @@ export class IsrManager {
     this.#changed = [];
     for (const wish of wishes) {
       const { partition, proposal } = wish;
-      // Ignores the result if newer metadata has arrived in the meantime, because that metadata already settles the
-      // request. The partition is checked again.
+      // Ignores the result if newer metadata has arrived in the meantime, because that metadata already shows the
+      // outcome of the request. The partition's ISR is then checked again.
       if (!partition.isCurrent(proposal)) {
         this.#wishing.add(partition);
         continue;
@@ -202,7 +202,7 @@ export class IsrManager {
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
         // The controller has a newer partition state. The proposal stays pending until that state arrives in the
-        // metadata, so members of both the old and the proposed ISR count as in sync.
+        // metadata. Until then, a replica counts as in sync if it is in the old ISR or in the proposed ISR.
         this.#parts.logger.info(
           "the state of the partition changed while its ISR change was in progress",
           fields,
@@ -225,9 +225,10 @@ export class IsrManager {
       before: state.isr.join(","),
     });
     this.#changed.push(`${partition.topic}-${partition.index}`);
-    // Applies a smaller ISR only when it arrives in the metadata log, because an increase of min.insync.replicas may
-    // precede it there. With the outdated minimum, the last in-sync replica could commit records that an eligible
-    // leader replica (KIP-966) lacks. Kafka has this flaw.
+    // Does not apply a smaller ISR until it arrives in the metadata log. The log may contain an increase of
+    // min.insync.replicas before the ISR change, and that increase must be applied first. With the outdated minimum,
+    // the last in-sync replica could commit records that an eligible leader replica (KIP-966) lacks. Kafka has this
+    // flaw.
     if (!state.isr.every((id) => isr.includes(id))) return;
     partition.update({
       ...state,

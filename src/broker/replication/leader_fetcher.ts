@@ -1,8 +1,8 @@
 /**
  * Fetches the partitions that one other broker leads, using one connection and one incremental fetch session. The next
- * request is sent as soon as the records are appended, because it also confirms them to the leader. If a partition is
- * added while a request waits at the leader, a second request is sent at once, so that the new partition is not
- * delayed.
+ * request is sent as soon as the records are appended, because that request also confirms the records to the leader. A
+ * partition may be added while a request is waiting at the leader. A second request is then sent at once, so that the
+ * new partition is not delayed.
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
@@ -27,7 +27,7 @@ export interface LeaderFetcherParts {
   readonly logger: Logger;
   /** The identity of this broker in its requests to the leader. */
   readonly self: () => { readonly id: NodeId; readonly epoch: number };
-  /** Where the leader can be reached, as far as is known. */
+  /** Returns the leader's address, or null if it is unknown. */
   readonly address: () => Address | null;
   readonly settings: FetcherSettings;
   /** The quota of throttled replicas. */
@@ -58,7 +58,10 @@ export class LeaderFetcher {
   readonly #parts: LeaderFetcherParts;
   readonly #requests: FetchRequests;
   readonly #repairs: LogRepairs;
-  /** Reuse is safe, because the records of a response are appended before the next request is sent. */
+  /**
+   * The response buffers can safely be reused, because the records of a response are appended before the next request
+   * is sent.
+   */
   readonly #buffers = new ResponseBuffers(MAX_IN_FLIGHT);
   /** The followed partitions, by topic id and partition index. */
   readonly #followed = new Map<Uuid, Map<number, FollowedPartition>>();
@@ -173,8 +176,8 @@ export class LeaderFetcher {
 
   /** Sends the next request if one is due. */
   #pump(): void {
-    // Sends nothing if no partition is ready. A request without partitions would get an immediate response, which would
-    // cause an endless loop.
+    // Sends nothing if no partition is ready. A request without partitions would get an immediate response, and
+    // requests would then repeat in an endless loop.
     if (this.#closed || this.#readyCount === 0 || this.#backoff !== null) return;
     const connection = this.#connection;
     if (connection === null) return this.#connect();
@@ -263,8 +266,8 @@ export class LeaderFetcher {
       if (ofTopic === undefined) continue;
       for (const data of partitions) {
         const followed = ofTopic.get(data.partitionIndex);
-        // Appends the records only if the response is still current. A response to a request from before a truncation,
-        // or from another leader epoch, is outdated.
+        // Appends the records only if the response is still current. A response is outdated if its request was sent
+        // before a truncation, or in another leader epoch.
         if (followed?.awaits(number) === true) this.#take(followed, data);
         else if (followed?.takeProgress(data) === true) this.#requests.onChanged(followed);
       }
@@ -277,8 +280,8 @@ export class LeaderFetcher {
       case ErrorCode.FETCH_SESSION_ID_NOT_FOUND:
       case ErrorCode.INVALID_FETCH_SESSION_EPOCH:
       case ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR:
-        // Waits for a second request that is still in flight, which will be rejected too. The new session starts after
-        // its response.
+        // If a second request is still in flight, waits for it. The leader will reject that request too, and the new
+        // session starts after that rejection.
         if (this.#inFlight > 0) return;
         this.#requests.restart(this.#ready());
         return this.#pump();
@@ -312,7 +315,7 @@ export class LeaderFetcher {
     }
   }
 
-  /** Fetches the next records: at once, or after a delay when this replica is throttled and out of sync. */
+  /** Fetches the next records. If this replica is throttled and out of sync, the fetch is delayed. */
   #askOn(followed: FollowedPartition, { records, highWatermark }: FetchedData): void {
     const bytes = records?.length ?? 0;
     const isBehind = followed.partition.log.logEndOffset < highWatermark;
@@ -338,7 +341,7 @@ export class LeaderFetcher {
     }
     const { log, isCutting } = followed.partition;
     if (!followed.isActive || log.offline !== null) return;
-    // Retries later if the log is still being truncated, which may have started in an earlier leader epoch.
+    // Retries later if the log is still being truncated. The truncation may have started in an earlier leader epoch.
     if (isCutting) return this.#resume(followed, RETRY_MS);
     if (!this.#parts.hasRoom(followed.partition)) return this.#resume(followed, SPACE_CHECK_MS);
     if (!followed.isReady) this.#readyCount++;

@@ -1,7 +1,7 @@
 /**
- * Fetches from the leader the state of the producers that wrote before an offset (FetchSnapshot). A follower whose log
- * begins at that offset needs this state to detect duplicate batches if it becomes leader. Kafka's followers get this
- * state from remote storage.
+ * Fetches the leader's producer state for the records before an offset (FetchSnapshot). A follower needs this state if
+ * its log begins at that offset. Without it, the follower could not detect duplicate batches after becoming leader.
+ * Kafka's followers get this state from remote storage.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";

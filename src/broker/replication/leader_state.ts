@@ -15,8 +15,8 @@ export interface LeaderContext {
   /** `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
   /**
-   * Whether a replica's broker may be in an ISR: it is alive, is not about to stop, is the same process that fetched
-   * (KIP-841, KIP-903), and has room in the replica's directory.
+   * Returns whether a replica may be in an ISR. Its broker must be alive, must not be about to stop, and must not have
+   * restarted since the fetch (KIP-841, KIP-903). The replica's directory must also have free space.
    */
   readonly isEligible: (id: NodeId, brokerEpoch: number, directory: Uuid) => boolean;
   /** Whether a replica's broker is registered and not fenced; it may be about to stop. */
@@ -24,8 +24,8 @@ export interface LeaderContext {
   /** The epoch of a broker in the metadata; -1 when it is not registered. */
   readonly brokerEpochOf: (id: NodeId) => number;
   /**
-   * Returns when a follower last sent any fetch to this broker, in monotonic milliseconds, or -Infinity. An incremental
-   * fetch counts for all its partitions, because it omits the unchanged ones.
+   * Returns the time of a follower's last fetch from this broker, in monotonic milliseconds, or -Infinity if there was
+   * none. An incremental fetch omits unchanged partitions, so it counts as a fetch of all partitions in its session.
    */
   readonly heardMs: (id: NodeId) => number;
 }
@@ -87,8 +87,8 @@ export class LeaderState {
     }
     if (state.partitionEpoch !== this.#state.partitionEpoch) this.#proposed = null;
     for (const follower of this.#followers) {
-      // When a follower leaves the ISR, for example because its broker stops, the high watermark does not wait for it
-      // until it has caught up again.
+      // A follower may leave the ISR, for example because its broker stops. The high watermark then ignores that
+      // follower until it has caught up again.
       const left = this.#state.isr.includes(follower.id) && !state.isr.includes(follower.id);
       if (left) follower.onLeft();
     }
@@ -108,7 +108,10 @@ export class LeaderState {
     return follower !== undefined && (follower.counts || this.#isJoining(follower, leaderEndOffset, nowMs));
   }
 
-  /** Returns the offset reached by every follower that is in the ISR or about to join it, at most `localEndOffset`. */
+  /**
+   * Returns the lowest end offset among the followers that are in the ISR or about to join it. The result is at most
+   * `localEndOffset`.
+   */
   replicatedOffset(localEndOffset: number, leaderEndOffset: number, nowMs: number): number {
     let offset = localEndOffset;
     for (const follower of this.#followers) {
@@ -138,8 +141,8 @@ export class LeaderState {
   }
 
   /**
-   * Updates a follower from its fetch. False when the fetch is invalid: the sender is not a replica, or its broker has
-   * restarted since the fetch (KIP-903).
+   * Updates a follower's progress from its fetch. Returns false if the fetch is invalid, because the sender is not a
+   * replica or has restarted since it sent the fetch (KIP-903).
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): boolean {
     const follower = this.follower(fetch.replicaId);
@@ -169,8 +172,8 @@ export class LeaderState {
   }
 
   /**
-   * Computes the ISR to request from the controller, and records it as pending. Returns null if the ISR is unchanged,
-   * unless the leader must still report that it has recovered (KIP-704).
+   * Computes the ISR to request from the controller, and stores it as the pending proposal. Returns null if the ISR is
+   * unchanged. However, a leader that must still report its recovery proposes even an unchanged ISR (KIP-704).
    */
   propose(at: LeaderPoint, brokerEpoch: number): readonly IsrMember[] | null {
     if (this.#proposed !== null) return null;
@@ -195,9 +198,10 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether a follower may join the ISR: it needs all committed records and must be caught up. The first
-   * condition alone is too weak, because commits stop while the ISR is below min.insync.replicas (KIP-966). A slow
-   * follower would then join and leave in a loop.
+   * Returns whether a follower may join the ISR. The follower must have all committed records, and it must be caught
+   * up. Having the committed records is not enough, because commits stop while the ISR is smaller than
+   * min.insync.replicas (KIP-966). A slow follower would then have all committed records, and would join and leave the
+   * ISR in a loop.
    */
   #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
     return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&
@@ -210,8 +214,8 @@ export class LeaderState {
   }
 
   /**
-   * Whether a follower is about to join the ISR. The high watermark waits for such a follower; otherwise it would keep
-   * moving ahead of the follower.
+   * Whether a follower is about to join the ISR. The high watermark waits for such a follower, because the follower
+   * might otherwise never reach it.
    */
   #isJoining(follower: FollowerProgress, leaderEndOffset: number, nowMs: number): boolean {
     return follower.isCaughtUp(leaderEndOffset, nowMs, this.#context.maxLagMs) &&

@@ -1,7 +1,7 @@
 /**
- * Repairs a follower's log that does not match the leader's. It truncates the log where the two diverge, restarts it at
- * the leader's log start offset, or backs off. A partition is not fetched during its repair; the other partitions
- * continue.
+ * Repairs a follower's log that does not match the leader's log. A repair does one of three things: it truncates the
+ * log where the two logs diverge, it restarts the log at the leader's log start offset, or it backs off. A partition is
+ * not fetched during its repair; the other partitions continue.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";
@@ -33,7 +33,7 @@ export interface LogRepairsParts {
 /** The back-off after the first failure; it doubles with each further failure, up to the configured back-off. */
 const FIRST_BACKOFF_MS = 10;
 
-/** After this many consecutive fetches whose records do not continue the log, the mismatch counts as permanent. */
+/** If the fetched records fail to continue the log this many times in a row, the mismatch counts as permanent. */
 const MAX_MISPLACED_FETCHES = 3;
 
 /** The delay after a number of failures in a row. */
@@ -49,8 +49,8 @@ export class LogRepairs {
   }
 
   /**
-   * Prepares a log for the comparison with the leader's log. A log without epochs cannot be compared, so it keeps only
-   * records that are certainly replicated. Returns false if the comparison must wait.
+   * Prepares a log for the comparison with the leader's log. A log without leader epochs cannot be compared, so it is
+   * truncated to the records that are certainly replicated. Returns false if the comparison must wait.
    */
   prepare(followed: FollowedPartition): boolean {
     const { partition } = followed;
@@ -73,7 +73,7 @@ export class LogRepairs {
       case ErrorCode.OFFSET_OUT_OF_RANGE:
         return void this.#comeIntoRange(followed);
       case ErrorCode.FENCED_LEADER_EPOCH:
-        // The leader has a newer epoch. The partition waits until the metadata delivers it.
+        // The leader has a newer epoch. The partition waits until that epoch arrives in the metadata.
         logger.debug("the leader has a newer epoch", fields);
         return hold(followed);
       case ErrorCode.UNKNOWN_LEADER_EPOCH:
@@ -125,8 +125,8 @@ export class LogRepairs {
       if (followed.failures++ === 0) {
         logger.error("cannot append the records fetched from the leader", fields);
       }
-      // Truncates the log if the leader's batches repeatedly fail to continue it, although the leader reports no
-      // divergence.
+      // Truncates the log if the leader reports no divergence, but its batches repeatedly do not start at the local log
+      // end.
       if (followed.isMisplaced && followed.failures >= MAX_MISPLACED_FETCHES) {
         return this.#realign(followed, data);
       }

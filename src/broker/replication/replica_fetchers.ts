@@ -1,6 +1,6 @@
 /**
- * Fetches all partitions that have a local replica and a leader on another broker. Each leader has one fetcher, or
- * `num.replica.fetchers` fetchers that share its partitions.
+ * Fetches all partitions that have a local replica and a leader on another broker. Each leader has
+ * `num.replica.fetchers` fetchers, and its partitions are divided among them.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -76,8 +76,8 @@ export class ReplicaFetchers {
   }
 
   /**
-   * Reports a raised log start offset to the leader. Otherwise the leader would redirect consumers here for records
-   * that this replica has deleted (KIP-392).
+   * Tells the leader that this replica's log start offset has increased. Otherwise the leader would redirect consumers
+   * to this replica for records that it has deleted (KIP-392).
    */
   onExpired(partition: Partition): void {
     const place = this.#places.get(partition);

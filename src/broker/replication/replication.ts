@@ -1,4 +1,7 @@
-/** Replication on a broker: the ISRs of its leaders, and the fetchers of its followers. */
+/**
+ * Replication on one broker. It maintains the ISRs of the partitions that the broker leads, and the fetchers for the
+ * partitions that it follows.
+ */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { NodeId } from "../../core/ids.ts";

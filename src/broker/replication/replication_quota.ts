@@ -13,7 +13,10 @@ export interface ReplicationQuotas {
   readonly rebalance: ByteQuota;
 }
 
-/** Whether replication of a partition is throttled on this broker as its leader, and as a follower. */
+/**
+ * Whether this broker throttles the replication of a partition. One flag applies when the broker is the leader, and the
+ * other when it is a follower.
+ */
 export interface ThrottledSides {
   readonly leader: boolean;
   readonly follower: boolean;

@@ -1,7 +1,7 @@
 /**
- * Writes the dead letters of one share partition (KIP-1191). Each record that was rejected or delivered too often gets
- * one entry in the group's dead-letter topic. A new leader resumes the old leader's unfinished writes, so a record may
- * get two entries.
+ * Writes the dead letters of one share partition (KIP-1191). A record gets one entry in the group's dead-letter topic
+ * if it was rejected, or if it reached the delivery limit. A new leader resumes the old leader's unfinished writes, so
+ * a record may get two entries.
  */
 
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
@@ -21,8 +21,8 @@ import type { LedShare } from "./led_share.ts";
 import { readBatches } from "./share_reads.ts";
 
 /**
- * The maximum number of attempts to write a dead letter. After that, the record is archived without one, as in Kafka.
- * With `errors.deadletterqueue.whole.record.enable`, there is no limit.
+ * The maximum number of attempts to write a dead letter. After the last attempt, the record is archived without a dead
+ * letter, as in Kafka. With `errors.deadletterqueue.whole.record.enable`, there is no limit.
  */
 const MAX_ATTEMPTS = 5;
 const RETRY = { firstMs: 1_000, maxMs: 30_000 };
@@ -117,7 +117,10 @@ export class DeadLetterWriter {
     if (failure !== null) throw failure;
   }
 
-  /** The dead-letter topic, which is created if the cluster allows that. Throws when it may not be used. */
+  /**
+   * Returns the dead-letter topic. Creates the topic if it is missing and the cluster allows that. Throws if the topic
+   * must not be used.
+   */
   async #topic(): Promise<TopicImage> {
     const { config, metadata, autoTopics } = this.#broker;
     const name = this.#share.config.deadLetterTopic;

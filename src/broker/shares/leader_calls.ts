@@ -1,4 +1,4 @@
-/** The requests that share groups send to the leaders of partitions, which may be this broker: ListOffsets and Produce. */
+/** The ListOffsets and Produce requests that share groups send to partition leaders. The leader may be this broker. */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";

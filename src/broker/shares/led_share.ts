@@ -58,20 +58,20 @@ export class LedShare implements FetchWaiter {
   readonly #leaderEpoch: number;
   readonly #deadLetters: DeadLetterWriter;
   /**
-   * The share partition is "idle" while its group has no session here. The next fetch reloads the state, because the
-   * offsets of an empty group may have been altered.
+   * The phase is "idle" while the group has no session on this broker. The next fetch then reloads the state, because
+   * someone may have altered the offsets while the group was empty.
    */
   #phase: "idle" | "loading" | "serving" = "idle";
   #state: SharePartition | null = null;
   #error: RequestError | null = null;
   #stateEpoch = 0;
   #storedStartOffset = -1;
-  /** The configs that decided which of the loaded records wait. */
+  /** The configs that were in effect when the state was loaded. They determined which records have to wait. */
   #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
   /** Resolves when the write in flight has ended; null without one. */
   #writing: Promise<void> | null = null;
   #isReading = false;
-  /** The callbacks of the acknowledgements that the next state write will store. */
+  /** One callback for each acknowledgement that waits to be stored by the next state write. */
   #unsent: ((error: RequestError) => void)[] = [];
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
@@ -229,9 +229,9 @@ export class LedShare implements FetchWaiter {
       : await this.#reset(stored);
     this.#isReading = false;
     if (typeof startOffset !== "number") return this.close(startOffset);
-    // Keeps the in-memory state if the stored state is unchanged. Finding the delayed records again takes time, and
-    // only memory has the back-offs and the units. Without units, scattered records that have failed often are
-    // delivered one per fetch.
+    // Keeps the in-memory state if the stored state is unchanged. Rebuilding it would mean finding the delayed records
+    // again, which takes time. It would also lose the back-offs and the units, which are not stored. Without units,
+    // each fetch would deliver only one of the scattered records that have often failed.
     const { config } = this;
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
       stored.stateBatches.length > 0 && this.#loadedWith?.delays === config.delays &&
@@ -247,7 +247,7 @@ export class LedShare implements FetchWaiter {
 
   /**
    * Determines the start offset of a new group from `share.auto.offset.reset`, and stores it at once. Kafka stores it
-   * only with the first acknowledgement, so there a new leader may choose a later offset and skip records.
+   * only with the first acknowledgement. So in Kafka, a new leader may choose a later offset and skip records.
    */
   async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
     const { metadata, shares: { leaders, states } } = this.#parts.broker;
@@ -259,8 +259,8 @@ export class LedShare implements FetchWaiter {
       : reset === "earliest"
       ? EARLIEST
       : Math.max(0, this.now().wallMs - isoDurationMs(reset));
-    // Requests the end offset before the timestamp lookup. The end offset is the fallback, and a record that arrives
-    // between the two requests must not be skipped.
+    // Requests the end offset before the timestamp lookup, because the end offset is the fallback if the lookup finds
+    // nothing. In the opposite order, a record that arrives between the two requests would be skipped.
     const latest = await leaders.offsetAt(topic, this.key.partition, LATEST);
     const found = timestamp === LATEST
       ? latest
@@ -327,8 +327,8 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Lets the waiting fetches try one at a time, and stops when no records are left. So one new record does not wake a
-   * hundred fetches.
+   * Lets the waiting fetches try to acquire records, one fetch at a time, until no records are left. This prevents a
+   * single new record from waking a hundred fetches.
    */
   async #serveWaiters(): Promise<void> {
     this.#wake = "again";

@@ -1,6 +1,6 @@
 /**
  * The share sessions of a broker (KIP-932), and the share partitions that they use. A member has one session on each
- * broker. When the session ends, including through a lost connection, the member's records are released.
+ * broker. The member's records are released when its session ends. A lost connection also ends the session.
  */
 
 import type { Uuid } from "../../core/ids.ts";

@@ -1,6 +1,6 @@
 /**
  * Executes the fetch part of a ShareFetch request: acquires records from the session's partitions, and waits if there
- * are none. It reads roughly only as many records as it may acquire, and returns only batches that contain acquired
+ * are none. It tries not to read more records than it may acquire. It returns only the batches that contain acquired
  * records.
  */
 
@@ -46,7 +46,10 @@ export class Fetched implements BytesSource {
   }
 }
 
-/** The size of a read while the record size is unknown, and the maximum size of a read. */
+/**
+ * `FIRST_READ_BYTES` is the size of a read while the record size is still unknown. `MAX_READ_BYTES` is the maximum size
+ * of any read.
+ */
 const FIRST_READ_BYTES = 64 * 1024;
 const MAX_READ_BYTES = 1024 * 1024;
 
@@ -136,7 +139,7 @@ export class ShareFetch implements ShareWaiter {
     return fetched;
   }
 
-  /** Whether the partitions have `minBytes` from their next offsets on. */
+  /** Returns whether at least `minBytes` can be read, counting from the next offset of each partition. */
   *#hasMinBytes(): Steps<boolean> {
     let missing = this.#limits.minBytes;
     for (const share of this.#shares) {
@@ -152,8 +155,8 @@ export class ShareFetch implements ShareWaiter {
         readCommitted,
       });
       for (const { view } of batches) missing -= view.sizeBytes;
-      // Also counts as enough if the read stopped before the readable end: at its size limit, at the end of a segment,
-      // or at an error.
+      // The data also counts as sufficient if the read stopped before the end of the readable records. A read stops
+      // early at its size limit, at the end of a segment, or at an error.
       if (missing <= 0 || (batches.at(-1)?.lastOffset ?? offset - 1) + 1 < end) return true;
     }
     return false;

@@ -19,7 +19,10 @@ export interface ReadBatch extends OfferedBatch {
 
 export interface ShareRead {
   readonly errorCode: number;
-  /** Empty at the end of the log, and while the records are loaded from remote storage. */
+  /**
+   * The batches that were read. The list is empty at the end of the log, and while the records are still being loaded
+   * from remote storage.
+   */
   readonly batches: readonly ReadBatch[];
 }
 

@@ -135,7 +135,10 @@ function count({ shares: { counters } }: BrokerContext, batches: readonly Acknow
   }
 }
 
-/** The response to a ShareFetch or a ShareAcknowledge. A partition that is led elsewhere gets its current leader. */
+/**
+ * Builds the response to a ShareFetch or a ShareAcknowledge. If another broker leads a partition, the partition's entry
+ * names that leader.
+ */
 export function sessionResponse<Result extends Place & RequestError>(
   broker: BrokerContext,
   results: readonly Result[],

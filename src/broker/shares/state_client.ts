@@ -1,6 +1,7 @@
 /**
- * Sends requests about the state of share partitions to their share coordinators, and retries while a coordinator moves
- * or loads. Requests for the same broker, API and group within one event loop iteration are batched.
+ * Sends requests about the state of share partitions to their share coordinators. A request is retried while its
+ * coordinator is moving or loading. Requests from one event loop iteration are batched if they have the same broker,
+ * API and group.
  */
 
 import { messageOf } from "../../core/errors.ts";

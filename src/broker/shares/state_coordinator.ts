@@ -61,8 +61,8 @@ export class StateCoordinator {
     if (shard === undefined) return stateError(ErrorCode.NOT_COORDINATOR);
     const response = await shard.request({ ...operation, key });
     if (operation.type !== "initialize" || response.errorCode !== ErrorCode.NONE) return response;
-    // Flushes a newly initialized state before responding, because the group coordinator will then record that it
-    // exists. If a power failure lost only the state, nothing would recreate it.
+    // Flushes a newly initialized state before responding. After the response, the group coordinator records that the
+    // state exists. If a power failure then lost the state but kept that record, nothing would recreate the state.
     const { partition } = shard;
     return await partition.flushed(partition.log.logEndOffset)
       ? response
@@ -95,8 +95,8 @@ class StateRunner extends ShardRunner<StateEvent, StateRequest, StateRecord, Sta
   }
 
   /**
-   * Deletes the state records below `neededFrom`. The log is flushed first, so that the snapshots that replace those
-   * records are on disk.
+   * Deletes the state records below `neededFrom`. Newer snapshots replace these records. The log is flushed first, so
+   * that the snapshots are safely on disk.
    */
   async #prune(neededFrom: number): Promise<void> {
     const { partition } = this;

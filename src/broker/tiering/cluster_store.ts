@@ -1,6 +1,7 @@
 /**
  * Controls a broker's access to remote storage. The store holds a marker that names the cluster. The broker uses the
- * store only while its cluster, identified by its history of controller terms, is the allowed writer.
+ * store only while its own cluster is the allowed writer. For this check, a cluster is identified by its history of
+ * controller terms.
  */
 
 import { isAlive } from "../../metadata/image.ts";
@@ -63,8 +64,8 @@ export class ClusterStore {
   }
 
   /**
-   * Whether this broker has a valid controller session and its metadata shows it as unfenced. That metadata then also
-   * has the controller's term, which is written before the unfencing record.
+   * Whether this broker has a valid controller session and its metadata shows it as unfenced. If so, the metadata also
+   * contains the controller's current term, because the term is written before the record that unfences the broker.
    */
   get isInTouch(): boolean {
     const { isInTouch, metadata, nodeId } = this.#parts;
@@ -72,8 +73,8 @@ export class ClusterStore {
   }
 
   /**
-   * The controller terms to report in heartbeats: those that this node has saved locally but the metadata lacks. Null
-   * until the node has found the cluster's marker in remote storage.
+   * The controller terms to report in heartbeats. These are the terms that this node has saved locally and that are
+   * missing from the metadata. Null until the node has found the cluster's marker in remote storage.
    */
   get reportedTerms(): string[] | null {
     const { note } = this.#parts;

@@ -1,7 +1,7 @@
 /**
- * Follows another cluster through its remote store, which this node only reads (`remote.storage.read.only`). Records
- * that the other cluster has newly copied are appended to the local log, as a follower appends its leader's records. So
- * waiting consumers are woken, and `local.retention.*` limits how much the disk keeps.
+ * Follows another cluster by reading its remote store; this node never writes to the store
+ * (`remote.storage.read.only`). When the other cluster uploads new records, this node appends them to its local log,
+ * like a follower. As a result, waiting consumers are woken, and `local.retention.*` limits how much the disk keeps.
  */
 
 import { readHistory } from "../../tier/history/claim.ts";
@@ -18,7 +18,7 @@ import type { Partition } from "../replica/partition.ts";
 import { readChanges, type VersionOf } from "./store_changes.ts";
 import type { TieringServices } from "./tiering.ts";
 
-/** The state of a partition when its remote segments were last listed. */
+/** The state that a partition had at the last listing of its remote segments. */
 interface Followed {
   readonly version: string | null;
   /** The monotonic time at which the remote segments are listed again, even if no change was announced. */
@@ -28,8 +28,8 @@ interface Followed {
 }
 
 /**
- * Follows the remote store on a read-only node. As {@link StoreRights}, it adopts the writing cluster's history and
- * never allows objects to be removed.
+ * Follows the remote store on a read-only node. It also implements {@link StoreRights}: it adopts the history of the
+ * cluster that writes to the store, and never allows objects to be removed.
  */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
@@ -96,8 +96,8 @@ export class StoreFollower implements StoreRights {
       await this.#restart(partition, tier);
     }
     await append(partition, tier, store);
-    // After a change, the segments are listed again soon, because a new object may appear in the store's listing only
-    // after the change was announced.
+    // After a change, lists the segments again soon. The store's listing can lag, so a new object may still be missing
+    // from it when the change is announced.
     const dueMs = nowMs + (isSame || before === undefined ? TIER_TIMES.sweepMs : TIER_TIMES.listingMs);
     const { inForce } = tier;
     const lastId = inForce[indexOfOffset(inForce, partition.log.logEndOffset - 1)]?.segment.id;
@@ -123,8 +123,9 @@ export class StoreFollower implements StoreRights {
 }
 
 /**
- * Returns whether the local log must be restarted because remote storage no longer continues it. Either the next
- * records were deleted, or the other cluster replaced the last records after an unclean election or a restore.
+ * Returns whether the local log must be restarted because the records in remote storage no longer continue from its
+ * end. There are two possible causes. The next records may have been deleted. Or the other cluster may have replaced
+ * the last records, after an unclean election or a restore.
  */
 async function mustRestart(
   partition: Partition,

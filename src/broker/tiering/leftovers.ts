@@ -1,7 +1,8 @@
 /**
- * Removes the objects of deleted topics from a store. The broker that led a partition removes them at once. If that
- * broker stops or the store fails, the broker with the lowest id searches for leftovers later. A folder is a leftover
- * if its topic is unknown in two consecutive searches. The search covers only locations that no other cluster uses.
+ * Removes the objects of deleted topics from a store. Normally the broker that led a partition removes its objects at
+ * once. If that broker stops or the store fails, objects are left over, and the broker with the lowest id searches for
+ * them later. A folder counts as a leftover if two consecutive searches find that its topic is unknown. The search
+ * covers only locations that no other cluster uses.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -29,7 +30,7 @@ export class Leftovers {
   #gone: Partition[] = [];
   /** The folders whose topic was unknown in the previous search. */
   #unknown: ReadonlySet<string> = new Set();
-  /** The prefixes of deleted partitions that this node may not remove yet. */
+  /** The key prefixes of deleted partitions whose objects this node is not yet allowed to remove. */
   #waiting: string[] = [];
   #waitTimer: Timer | null = null;
   #timer: Timer;
@@ -105,7 +106,7 @@ export class Leftovers {
     return isInTouch() && !metadata.isBehind && nodeId === Math.min(...alive);
   }
 
-  /** Whether only this cluster uses the store. Otherwise unknown topics may belong to another cluster. */
+  /** Whether only this cluster uses the store. In a shared store, an unknown topic may belong to another cluster. */
   async #isAlone(): Promise<boolean> {
     const { store, metadata, logger } = this.#parts;
     const other = (await clustersIn(store)).find((id) => id !== metadata.image.clusterId);

@@ -1,6 +1,7 @@
 /**
- * Notifies read-only nodes which partitions have changed in the store, so that they need not list every partition. Each
- * broker keeps the object `clusters/CLUSTERID.changes/NODE`, with a version for each partition that it leads.
+ * Tells read-only nodes which partitions have changed in the store, so that they need not list every partition. Each
+ * broker maintains the object `clusters/CLUSTERID.changes/NODE`. This object holds a version for each partition that
+ * the broker leads.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -12,7 +13,7 @@ import { CLUSTERS } from "../../tier/store/marked_store.ts";
 import { contentOf, getIfPresent, type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
 import type { TieringParts } from "./tiering.ts";
 
-/** Upper limit of uploads of the change list per `remote.log.manager.task.interval.ms`. */
+/** The change list is uploaded at most this many times per `remote.log.manager.task.interval.ms`. */
 const WRITES_PER_INTERVAL = 6;
 
 function folderOf(clusterId: string): string {

@@ -1,4 +1,4 @@
-/** The limits that this broker's configs set for remote storage: quotas, and cache space for data read from it. */
+/** The limits that this broker's configs set for remote storage: the quotas, and the size of the read caches. */
 
 import { join } from "../../log/files/paths.ts";
 import type { ReadBuffers } from "../../log/read/read_buffers.ts";

@@ -29,12 +29,12 @@ export class StoredRemoval {
     this.#beganMs = parts.clock.monotonicMs();
   }
 
-  /** Resolves when no removal is in progress. Only then can the stored data be relied on again. */
+  /** Resolves when no removal is in progress. The data in remote storage is not reliable until then. */
   get whenIdle(): Promise<void> {
     return this.#running.catch(() => {});
   }
 
-  /** Removes all segments; a later call removes segments whose upload finished late. Throws StoreError. */
+  /** Removes all segments. If an upload finishes afterwards, the next call removes that segment. Throws StoreError. */
   work(): Promise<void> {
     const { clock, times } = this.#parts;
     const isNew = (this.#doneMs ?? 0) - this.#beganMs < times.listingMs;
@@ -62,9 +62,9 @@ export class StoredRemoval {
   }
 
   /**
-   * Writes a marker that declares the stored records deleted, and resolves with its key. The topic may enable remote
-   * storage again before all objects are removed. In that case the remaining objects must not be repaired, and the
-   * removed objects must not count as missing.
+   * Writes a marker that declares the stored records deleted, and resolves with the marker's key. The marker is needed
+   * because the topic may enable remote storage again before all objects are removed. The remaining objects must then
+   * not be repaired, and the removed objects must not count as missing.
    */
   async #markStart(keys: readonly string[]): Promise<string[]> {
     const { store, rights, random } = this.#parts;

@@ -1,7 +1,7 @@
 /**
- * Moves closed segments of the partitions that this broker leads to a store, and reads them back for consumers
- * (KIP-405). Each partition is processed every `remote.log.manager.task.interval.ms`. Failed work is retried
- * automatically with a growing back-off; until it succeeds, the disk keeps the segments that the store lacks.
+ * Moves closed segments to remote storage, and reads them back for consumers (KIP-405). This applies to the partitions
+ * that this broker leads. Each partition is processed every `remote.log.manager.task.interval.ms`. Failed work is
+ * retried automatically with a growing back-off. A segment stays on the local disk until it has been uploaded.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -34,7 +34,7 @@ export interface TieringServices {
   readonly platform: Platform;
   readonly replicas: ReplicaManager;
   readonly metadata: MetadataCache;
-  /** Whether this broker surely still leads its partitions, because it has not missed heartbeats. */
+  /** Returns true if this broker has not missed heartbeats, so that it certainly still leads its partitions. */
   readonly isInTouch: () => boolean;
   /** Sends a heartbeat at once. */
   readonly tellController: () => void;
@@ -67,11 +67,14 @@ export class Tiering {
   /** For each partition, the leader epoch in which this broker led it without remote storage. */
   readonly #plain = new WeakMap<Partition, number>();
   /**
-   * Partitions that seem to have remote storage disabled. This is certain only after the configs of the same metadata
-   * update have been applied.
+   * Partitions whose remote storage seems to be disabled. That is certain only after the config changes in the same
+   * metadata update have been applied.
    */
   readonly #maybePlain = new Set<Partition>();
-  /** The running or finished removal of remote data for each partition that this broker leads. */
+  /**
+   * Maps each partition that this broker leads to the removal of its remote data. The removal may be running or
+   * finished.
+   */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
   readonly #changes: ChangesWriter;
@@ -169,8 +172,8 @@ export class Tiering {
     this.#timer.cancel();
     for (const { tier, timer } of this.#tasks.values()) {
       timer?.cancel();
-      // Closes the tier but leaves it on the partition. Without a tier, fetches that wait for the store would get an
-      // error saying that their records are gone.
+      // Closes the tier but keeps it attached to the partition. If the partition had no tier, fetches that are waiting
+      // for the store would be told that their records are gone.
       tier.close();
     }
     this.#context.memory.close();
@@ -278,8 +281,8 @@ export class Tiering {
 }
 
 /**
- * Whether a log is empty: either it is new, or it has lost all its records and knows only its end offset at the last
- * checkpoint.
+ * Whether a log is empty. A log is empty if it is new, or if it has lost all its records. In the second case it knows
+ * only the end offset from its last checkpoint.
  */
 function hasNoRecords({ integrity, logStartOffset, logEndOffset }: Partition["log"]): boolean {
   const missing = integrity.unreadableFrom(logStartOffset);

@@ -11,11 +11,11 @@ const MAX_ATTEMPTS = 5;
 
 /**
  * Calls the coordinator with `ask`. Resolves with the verification guard for the append, or with the coordinator's
- * error code. If a marker is written during the request, the request is repeated, because the response may refer to the
- * previous transaction.
+ * error code. If a marker is written while the request is in flight, the response may refer to the previous
+ * transaction. The request is then repeated.
  *
- * `start` returns the partition's current guard, which changes after a marker. It returns null once the transaction is
- * open in the partition.
+ * `start` returns the partition's current guard, which changes after a marker. `start` returns null once the
+ * transaction is open in the partition.
  */
 export async function admission(
   first: VerificationGuard,

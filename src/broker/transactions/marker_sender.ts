@@ -1,6 +1,7 @@
 /**
- * Sends the markers of decided transactions to the leaders of their partitions, until each partition has its marker or
- * is deleted. Markers for the same remote broker are batched into one request per iteration of the event loop.
+ * Sends the markers of decided transactions to the leaders of their partitions. Sending is retried until each partition
+ * has its marker or is deleted. Markers for the same remote broker are batched into one request per iteration of the
+ * event loop.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
@@ -29,7 +30,8 @@ export interface MarkerSenderParts extends Pick<BrokerContext, "nodeId" | "metad
 export interface MarkerJob {
   readonly markers: Markers;
   /**
-   * The leader epoch of the coordinator's partition. Null if the coordinator no longer leads it, which ends the job.
+   * Returns the leader epoch of the coordinator's partition. Returns null if this broker no longer leads that
+   * partition; the job then ends.
    */
   readonly coordinatorEpoch: () => number | null;
   readonly onWritten: (partitions: readonly TopicPartition[]) => void;

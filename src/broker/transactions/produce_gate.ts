@@ -1,7 +1,8 @@
 /**
- * Admits transactional records to a partition only while the transaction is open and its coordinator knows the
- * partition. Otherwise nobody would end the transaction in that partition (KIP-890). The first batch of a transaction
- * in a partition is verified with the coordinator. Meanwhile, later requests on the same connection wait.
+ * Admits transactional records to a partition only if the transaction is open and its coordinator knows that the
+ * partition belongs to it. Without that knowledge, the coordinator would never write a marker to the partition
+ * (KIP-890). The first batch of a transaction in a partition is verified with the coordinator. Meanwhile, later
+ * requests on the same connection wait.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -52,9 +53,9 @@ export function topicNameIn(
 }
 
 /**
- * Gets the coordinator's results for the partitions where the transaction is not known to be open. Partitions that this
- * broker does not lead are not verified, and get an error. The error is needed because this broker may become their
- * leader before the append.
+ * Asks the coordinator to verify each partition in which the transaction is not known to be open. If this broker does
+ * not lead a partition, the partition gets an error instead. Just skipping it would be unsafe, because this broker may
+ * become its leader before the append.
  */
 export function* admitTransaction(
   broker: BrokerContext,
@@ -126,8 +127,8 @@ function toProducer(errorCode: number, apiVersion: number): number {
       return apiVersion >= FIRST_ABORTABLE_VERSION ? errorCode : ErrorCode.INVALID_TXN_STATE;
     case ErrorCode.CONCURRENT_TRANSACTIONS:
       return apiVersion >= FIRST_ADDING_VERSION ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS;
-    // OPERATION_NOT_ATTEMPTED means that the coordinator does not yet know the topic of another partition in the same
-    // request.
+    // OPERATION_NOT_ATTEMPTED means that another partition in the same request failed, because the coordinator does not
+    // know its topic yet.
     case ErrorCode.OPERATION_NOT_ATTEMPTED:
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:

@@ -77,7 +77,8 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Sends a request to the shard of a transactional id; rejects the request when this broker does not lead the shard.
+   * Sends a request to the shard of a transactional id. If this broker does not lead that shard, the request is
+   * rejected.
    */
   async ask(request: WithoutToken<TransactionRequest>): Promise<TransactionResponse> {
     const refuse = (errorCode: number) => ({ errorCode, producerId: -1, producerEpoch: -1 });
@@ -87,8 +88,8 @@ export class TransactionCoordinator {
     const answer = await shard.request(request);
     const { producerIds } = this.#parts;
     if (answer.errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || !producerIds.isEmpty) return answer;
-    // Fetches producer ids and retries. The request needed a producer id, and a shard cannot wait for one in the middle
-    // of a step.
+    // The request needed a new producer id, but none was available. A shard cannot wait in the middle of a step, so
+    // more ids are fetched here and the request is retried.
     await producerIds.refill();
     return await shard.request(request);
   }
@@ -113,8 +114,8 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Checks with the coordinator, local or remote, whether a transaction may write to a partition that this broker leads
-   * (KIP-890). Resolves with an error code.
+   * Asks the transaction's coordinator whether the transaction may write to a partition that this broker leads
+   * (KIP-890). The coordinator may be on this broker or on another one. Resolves with an error code.
    */
   async verify(question: Question): Promise<number> {
     const errorCode = await this.#verifier.verify(question);

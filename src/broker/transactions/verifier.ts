@@ -1,7 +1,8 @@
 /**
- * Checks with the coordinator of a transaction, local or remote, whether a partition may be written to (KIP-890). With
- * transaction protocol 1, the coordinator only verifies the partition. With protocol 2, it adds the partition to the
- * transaction. Verifications for the same broker are batched into one request per iteration of the event loop.
+ * Asks a transaction's coordinator whether the transaction may write to a partition (KIP-890). The coordinator may be
+ * on this broker or on another one. With transaction protocol 1, the coordinator only verifies the partition. With
+ * protocol 2, it adds the partition to the transaction. Verifications for the same broker are batched into one request
+ * per iteration of the event loop.
  */
 
 import type { Long } from "../../core/bytes/long.ts";

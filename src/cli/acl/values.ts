@@ -40,8 +40,8 @@ export async function printRules(
   { acls }: { readonly acls: readonly AclRule[] },
 ): Promise<void> {
   await printResult(context, acls, {
-    // Shows the full principal if the name contains a colon, because the name could be mistaken for a principal of
-    // another type.
+    // Shows the full principal if the user name contains a colon. On its own, such a name would look like a principal
+    // of another type.
     USER: ({ user, principal }) => user.includes(":") ? principal : user,
     PERMISSION: (one) => one.permission,
     OPERATION: (one) => one.operation,

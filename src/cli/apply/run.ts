@@ -73,8 +73,8 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
 }
 
 /**
- * Asks the user to confirm deletions and updates. Updates are included because resetting a config may shorten the
- * retention.
+ * Asks the user to confirm deletions and updates. Updates need confirmation too, because resetting a config may shorten
+ * the retention.
  */
 async function confirmPruning(changes: readonly Change[], context: CliContext): Promise<void> {
   const risky = changes.filter(({ action }) => action !== "create");
@@ -120,7 +120,7 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
   await (stdout.isTerminal ? print(context, text) : stdout.write(encodeUtf8(text)));
 }
 
-/** Whether the cluster has schemas and reports the address of their registry. */
+/** Whether the cluster has schemas, and also reports the address of the registry that serves them. */
 async function hasOwnRegistry({ cluster, schemas, note }: Target): Promise<boolean> {
   await cluster.refresh(["_schemas"]);
   if (cluster.known("_schemas") === undefined) return false;

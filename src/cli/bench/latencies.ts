@@ -1,4 +1,7 @@
-/** A latency histogram whose bucket limits grow by 2% each, so that memory does not grow with the number of samples. */
+/**
+ * A latency histogram. Each bucket's limit is 2% above the previous one. Its memory does not grow with the number of
+ * samples.
+ */
 
 const STEP = Math.log(1.02);
 const LEAST_MS = 0.001;

@@ -94,8 +94,8 @@ function stamped(size: number, sentMs: number): Uint8Array {
 }
 
 /**
- * Starts reading new records. Returns a function that waits for the last records, with a timeout, and reports the
- * records received.
+ * Starts reading new records, and returns a function that ends the reading. That function waits a limited time for the
+ * last records, and then reports what was received.
  */
 async function startReading(
   cluster: Cluster,

@@ -58,7 +58,7 @@ function waitForDisks(
       const dirs = await describeLogDirs(cluster);
       const open = dirs.flatMap((one) => one.futures)
         .filter((one) => isWanted.has(`${one.brokerId} ${keyOf(one)}`));
-      // The moves of a broker that does not respond count as unfinished, because a broker continues its moves after a
+      // If a broker does not respond, its moves count as unfinished, because the broker will continue them after a
       // restart.
       const silent = wanted.filter(({ brokerId }) => !dirs.some((one) => one.brokerId === brokerId));
       const bytes = sum(open.map((one) => one.sizeBytes));

@@ -8,10 +8,13 @@ import { docsOf, type OptionDocs } from "../shared/parser_docs.ts";
 export type Values =
   | { readonly kind: "choices"; readonly choices: readonly string[] }
   | { readonly kind: "files" | "directories" | "anything" }
-  /** Resource names, which the completion script gets by running `sluice <of> list`. */
+  /** The value is a resource name. The completion script gets the possible names by running `sluice <of> list`. */
   | { readonly kind: "names"; readonly of: string };
 
-/** Maps a placeholder in usage lines, such as TOPIC, to the command group whose `list` prints the possible values. */
+/**
+ * Maps a placeholder such as TOPIC to a command group. The `list` command of that group prints the placeholder's
+ * possible values.
+ */
 const LISTED: Readonly<Record<string, string>> = {
   TOPIC: "topic",
   GROUP: "group",
@@ -83,7 +86,8 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const options = docs.sections.flatMap((section) => section.options).map(optionWords);
   const [argument, ...others] = docs.arguments;
   const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices);
-  // Offers no existing names for `create`, which needs a new name, or for a command with several different arguments.
+  // Does not offer existing names for `create`, because that command needs a new name. Also offers none if the command
+  // has several different arguments.
   const isOther = values?.kind === "names" && (name === "create" || others.length > 0);
   return {
     name,

@@ -113,7 +113,7 @@ export const consumeCommand = defineCommand({
 /** The options of `sluice consume`. */
 export type ConsumeOptions = Omit<Parsed, "short" | "format"> & { readonly format: string };
 
-/** Maps each -o to the option that it abbreviates. */
+/** Replaces each -o argument with the option that it stands for: --from, --until or --format. */
 function withoutShort({ short, ...options }: Parsed): ConsumeOptions {
   const said: Pick<Parsed, "from" | "until" | "format"> = { ...options };
   for (const one of short) {

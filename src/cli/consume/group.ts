@@ -42,7 +42,7 @@ export async function runGroupConsume(
   const interrupts = listenForInterrupts(context);
   try {
     return await withCluster(options, context, async (cluster) => {
-      // With --exit, a missing topic is an error, although a group could wait for it.
+      // With --exit, a missing topic is an error, although a consumer group could wait until the topic is created.
       const mayCome = { mayCome: !options.exit };
       const topics = [...new Set(await matchingTopics(cluster, options.topics, mayCome))];
       for (const topic of topics) await interrupts.orAsked(cluster.topic(topic));
@@ -93,8 +93,8 @@ class GroupReader {
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
-          // If the offset reset finished the last partition, closes the consumer. Otherwise it could wait forever for
-          // another record.
+          // The offset reset may have moved the last unfinished partition to its end. If so, closes the consumer, which
+          // could otherwise wait forever for another record.
           if (this.#endAt(place, to) && this.#isDone) void this.#consumer.close();
         },
       },
@@ -118,8 +118,8 @@ class GroupReader {
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.orAsked(this.#take(fetched));
-        // Decoding may take long, so an interrupt closes the output. Only the records printed so far count as
-        // processed.
+        // On an interrupt, closes the output instead of waiting for the decoding, which may take long. Only the records
+        // printed so far count as processed.
         if (upTo === undefined) this.#output.close();
         await this.#output.flush();
         this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);
@@ -153,7 +153,7 @@ class GroupReader {
     return upTo;
   }
 
-  /** Marks the partition as finished and returns true if `offset` has reached its end offset. */
+  /** If `offset` has reached the partition's end offset, marks the partition as finished and returns true. */
   #endAt(place: TopicPartition, offset: number): boolean {
     return offset >= (this.#ends.get(keyOf(place)) ?? Infinity) && this.#ends.delete(keyOf(place));
   }
@@ -163,18 +163,21 @@ class GroupReader {
     if (places.length > 0) this.#tell("reads", partitions);
     if (!this.#options.exit) return;
     if (places.length > 0) await this.#findEnds(places);
-    // With cooperative-sticky, an empty first assignment is not final, because other members may still have to release
-    // partitions. Waits for the next assignment.
+    // Waits for the next assignment if the first one is empty and the assignor is cooperative-sticky. Such an
+    // assignment is not final, because other members may still have to release partitions.
     else if (!this.#hasJoined && this.#options.assignor === "cooperative-sticky") return;
     else if (!this.#hasJoined) {
       await sayLine(this.#context, "all partitions are assigned to other members of the group");
     }
     this.#hasJoined = true;
-    // If nothing is left to read, closes the consumer. Otherwise it could wait forever for another record.
+    // Closes the consumer if nothing is left to read. An open consumer could wait forever for another record.
     if (this.#isDone) void this.#consumer.close();
   }
 
-  /** Records the end offset of each new partition, unless its position is already at the end. */
+  /**
+   * Stores the end offset of each newly assigned partition. Skips a partition if the consumer's position is already at
+   * its end.
+   */
   async #findEnds(places: readonly TopicPartition[]): Promise<void> {
     const isolation = isolationOf(this.#options);
     const [ends, bounds] = await Promise.all([

@@ -8,8 +8,8 @@ import type { Timer } from "../../platform/platform.ts";
 const REFRESH_INTERVAL_MS = 3_000;
 
 /**
- * Calls `look` periodically until the returned function is called. A failure does not stop this, because the next call
- * may succeed.
+ * Calls `look` periodically, and returns a function that stops these calls. The calls continue after a failure, because
+ * the next one may succeed.
  */
 export function lookAgain(cluster: Cluster, look: () => Promise<void>): () => void {
   const { timers, logger } = cluster.options;

@@ -134,8 +134,8 @@ export class RecordOutput {
   }
 
   /**
-   * Warns about a key or value that has a decoding problem. Each kind of problem is reported once; messages that differ
-   * only in their values count as one kind.
+   * Warns about a key or value that has a decoding problem. Each kind of problem is reported once. Two messages are of
+   * the same kind if they differ only in the values that they quote.
    */
   #tell(
     { json, schema, problem }: Decoded,
@@ -159,7 +159,7 @@ export class RecordOutput {
 
   async flush(): Promise<void> {
     if (this.#waiting.position === 0) return;
-    // Swaps the buffers, because an interrupted `take` may still print while the full buffer is being written.
+    // Swaps the buffers, because an interrupted `take` may still add output while the full buffer is being written.
     const full = this.#waiting;
     this.#waiting = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
     this.#spare = null;

@@ -58,15 +58,15 @@ async function whereToBegin(
   return points.map((one, index) => ({
     ...one,
     offset: Math.min(Math.max(one.offset, one.startOffset), one.endOffset),
-    // Without --exit, the end is not limited to the current log end, because records before the --until position may
-    // still arrive.
+    // With --exit, reading stops at the current log end at the latest. Without --exit, it continues up to the --until
+    // position, because more records may still arrive before that position.
     endOffset: options.exit ? Math.min(stops[index]!, one.endOffset) : stops[index]!,
   }));
 }
 
 /**
- * Throws if the start offset is beyond the end of every partition. If only some partitions are too short, that is no
- * error: they have nothing to read yet.
+ * Throws if the start offset is beyond the end of every partition. It is not an error if only some partitions end
+ * before that offset; they just have nothing to read yet.
  */
 function refuseMissingOffset(points: readonly StartingPoint[]): void {
   const [first] = points;
@@ -79,7 +79,8 @@ function refuseMissingOffset(points: readonly StartingPoint[]): void {
 }
 
 /**
- * Tells a user at a terminal that the command waits for new records, because the user may expect the existing records.
+ * Tells a user at a terminal that the command is waiting for new records. The user might expect it to print the
+ * existing records.
  */
 async function explainWaiting(options: ConsumeOptions, context: CliContext): Promise<void> {
   const { stdout, stderr } = context.process;
@@ -97,7 +98,7 @@ class Reader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
-  /** The end offset of each partition that has not reached its end yet. */
+  /** The end offsets of the partitions that are still being read. */
   readonly #ends = new Map<string, number>();
   /** All partitions that this reader has discovered so far. */
   readonly #found = new Map<string, TopicPartition>();
@@ -125,8 +126,8 @@ class Reader {
       onReset: (place, from, to) => {
         tellReset(context, place, { from, to });
         this.#endAt(place, to);
-        // If the offset reset finished the last partition, closes the fetcher. Otherwise it could wait forever for
-        // another record.
+        // The offset reset may have moved the last unfinished partition to its end. If so, closes the fetcher, which
+        // could otherwise wait forever for another record.
         if (this.#isDone) this.#fetcher.close();
       },
     });
@@ -174,8 +175,8 @@ class Reader {
   }
 
   /**
-   * Starts a timer that fixes the end offsets when the time of --until arrives. Returns null if there is no future time
-   * to wait for.
+   * Starts a timer for the time given by --until. When it fires, the end offsets are determined. Returns null if there
+   * is no future time to wait for.
    */
   #endInTime(): Timer | null {
     if (this.#endOfWaitingMs === Infinity) return null;

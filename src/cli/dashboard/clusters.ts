@@ -1,4 +1,7 @@
-/** The clusters of `sluice dashboard`. Each is accessed either with the command's login or with a user's login. */
+/**
+ * The clusters that `sluice dashboard` shows. A cluster is accessed either with the login given to the command, or with
+ * the login of a dashboard user.
+ */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { AccessFor } from "../../http/remote/logins.ts";
@@ -45,7 +48,8 @@ export async function clustersOf(
   const clusters = [{ name: first, access }];
   for (const name of names.filter((name) => name !== first)) {
     try {
-      // Clears the login flags. They are meant for one cluster, and its password must not be sent to the others.
+      // Clears the login flags, because they are meant for one cluster only. That cluster's password must not be sent
+      // to the other clusters.
       const own = {
         user: undefined,
         passwordFile: undefined,
@@ -109,7 +113,7 @@ function asProblem(error: unknown): never {
 
 /**
  * Returns a function that connects with a dashboard user's own name and password. Throws {@link UsageError} if the
- * cluster does not check passwords, because a user could then act as someone else.
+ * cluster does not check passwords. On such a cluster, any user could act as someone else.
  */
 async function accessForUsers(options: DashboardOptions, context: CliContext): Promise<AccessFor> {
   const settings = clientSettings(options, context);

@@ -14,7 +14,7 @@ import { clustersOf } from "./clusters.ts";
 import type { DashboardOptions } from "./command.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 8080 };
-/** How long open responses may take after Ctrl-C, in milliseconds. */
+/** How long unfinished HTTP responses may continue after Ctrl-C, in milliseconds. */
 const STOP_GRACE_MS = 1_000;
 
 export async function runDashboard(options: DashboardOptions, context: CliContext): Promise<void> {

@@ -1,6 +1,7 @@
 /**
- * The reverse proxy in front of a demo cluster's dashboard. It serves the page and the API for simulated failures
- * itself. It forwards all other requests to a healthy node, so that the page keeps working when nodes are killed.
+ * The reverse proxy in front of a demo cluster's dashboard. The proxy itself serves the dashboard page and the API that
+ * simulates failures. It forwards all other requests to a healthy node, so that the page keeps working when nodes are
+ * killed.
  */
 
 import { Hono } from "hono";
@@ -149,9 +150,9 @@ interface UnderWay {
 }
 
 /**
- * Forwards a response body. An event stream may end at any time, when a node is killed or disconnected; the page then
- * reconnects. Any other interruption is an error. The request's abort signal may not reach the body, so the signal is
- * applied to the body directly.
+ * Forwards a response body. An event stream may end at any time, because its node may be killed or disconnected. The
+ * page then reconnects. For any other body, an interruption is an error. The abort signal is applied directly to the
+ * body, because aborting the request does not always abort the body.
  */
 function passedOn(
   from: ReadableStream<Uint8Array<ArrayBuffer>>,

@@ -54,7 +54,10 @@ function clusterConfigs(brokers: number): Record<string, string> {
   };
 }
 
-/** Finds `count` free ports. Another program may take one before the node does; the node then reports an error. */
+/**
+ * Finds `count` free ports. Another program may take one of them before the node binds it. The node then reports an
+ * error.
+ */
 function freePorts(network: Network, count: number): number[] {
   const listeners = Array.from({ length: count }, () => network.listen({ host: HOST, port: 0 }));
   const ports = listeners.map(({ address }) => address.port);

@@ -30,15 +30,15 @@ const REVENUE_SCHEMA = {
 };
 
 /**
- * Allows only the sample program. Every user of the machine can write to the demo's topics, and a deployed program
- * would run as the demo's user.
+ * Allows only the sample program. Any user of the machine can write to the demo's topics and so deploy a program. That
+ * program would run as the user who started the demo.
  */
 export function checkIsSample({ name, text, flags }: Program): void {
   if (name === REVENUE && text === PROGRAM && JSON.stringify(flags) === JSON.stringify(FLAGS)) return;
   throw new Error('the demo runs only its own program; use "sluice stream run" for others');
 }
 
-/** Registers the schema at the HTTP server of a node, and deploys the program. */
+/** Registers the schema through a node's HTTP server, and deploys the program. */
 export async function deploySampleProgram(
   cluster: Cluster,
   { http, registry, replicas }: {

@@ -83,7 +83,8 @@ export class SeverableNetwork implements Network {
       secured: inner.secured,
       async read(target) {
         const length = await inner.read(target);
-        // Waits while the network is disconnected. Bytes that arrived in the meantime count as not delivered yet.
+        // Waits while the network is disconnected. This holds back bytes that arrived after the disconnection, as if
+        // they had not been delivered yet.
         if (isCut()) await passes();
         return length;
       },

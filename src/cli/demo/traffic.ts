@@ -45,7 +45,10 @@ export class Traffic {
     this.#replicas = replicas;
   }
 
-  /** Creates the topics, the schema and the program, or throws. Then it sends records until {@link stop}. */
+  /**
+   * Creates the topics, the schema and the program, and throws if that fails. Then sends records until {@link stop} is
+   * called.
+   */
   async start(registry: Address): Promise<void> {
     const admin = this.#connect("demo-admin");
     const wanted = Object.entries({ ...sampleTopics, [REVENUE]: { partitions: 3 } }).map((

@@ -23,7 +23,10 @@ const FREE_SHARE = 0.1;
 const SILENT_VOTER_MS = 5_000;
 /** How many records a voter may lag behind the leader before it is reported. */
 const MAX_LAG = 1_000;
-/** The minimum open-file limit. A node with a few hundred partitions and as many clients already needs more. */
+/**
+ * An open-file limit below this value is reported as too low. A node with a few hundred partitions and a few hundred
+ * clients already needs more files than this.
+ */
 const MIN_OPEN_FILES = 4_096;
 const MAX_NAMED_STRAYS = 10;
 const MAX_NAMED_PARTITIONS = 20;
@@ -100,7 +103,10 @@ function partitions({ totals, quorum }: ClusterOverview): Finding {
     : { status: "ok", check, detail: `all ${totals.partitions} have a leader and all their replicas` };
 }
 
-/** Names the first partitions without a leader, and the brokers that had their records. */
+/**
+ * Reports the partitions that have no leader, up to a maximum number. Each finding names the brokers that had the
+ * partition's records.
+ */
 async function leaderless(cluster: Cluster, { totals }: ClusterOverview): Promise<Finding[]> {
   if (totals.offline === 0) return [];
   const found = (await listTopics(cluster)).flatMap(({ name, partitions }) =>

@@ -6,7 +6,10 @@ import { type ArgumentDocs, docsOf, type OptionDocs, plainText } from "../shared
 import type { Style } from "../shared/terminal/style.ts";
 import { lineOf, plainWords, wrapped } from "./wrap.ts";
 
-/** The column at which option descriptions begin. An option that is too long for it gets a line of its own. */
+/**
+ * The column at which option descriptions begin. If an option's name reaches this column, the name gets a line of its
+ * own.
+ */
 const TERM_WIDTH = 28;
 
 const helpOption: OptionDocs = {

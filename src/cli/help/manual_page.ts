@@ -72,7 +72,7 @@ function itemLines(item: readonly Block[], mark: string, { width, style }: PageO
 function wordsOf(text: Text, style: Style): Word[] {
   const hasStyles = style.bold("x") !== "x";
   const words: Word[] = [];
-  // True if the previous span did not end with a space, so that the next span continues its last word.
+  // True if the previous span did not end with a space. The next span then continues the same word.
   let isOpen = false;
   for (const span of text) {
     const shown = span.kind === "code" && !hasStyles ? `\`${span.text}\`` : shownText(span);

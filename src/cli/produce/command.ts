@@ -30,8 +30,8 @@ const separator = valueOf("TEXT", (text) => {
 });
 
 /**
- * Parses the value of --delay. A unit is required, because a user may mean a bare number as seconds rather than
- * milliseconds.
+ * Parses the value of --delay. A unit is required, because a bare number is ambiguous: the user may mean seconds rather
+ * than milliseconds.
  */
 const delay = valueOf("DURATION", (text) => {
   const ms = parseDuration(text);

@@ -42,8 +42,8 @@ export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: numb
 }
 
 /**
- * Converts batches of CSV rows to JSON lines. If an error makes the rest of the input unreadable, that error is yielded
- * as the last line.
+ * Converts batches of CSV rows to JSON lines. If an error makes the rest of the input unreadable, the error is yielded
+ * as the last item.
  */
 async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
   let names: readonly string[] | null = null;
@@ -107,8 +107,8 @@ async function* textsOf(source: ByteSource, maxBytes: number): AsyncGenerator<st
     try {
       text += strict.decode(chunk, options);
     } catch {
-      // Yields the valid text before the invalid byte. The padding is needed because the parser looks ahead before it
-      // completes the last valid row.
+      // Yields the valid text before the invalid byte, followed by some padding. The parser needs the padding, because
+      // it looks ahead before it completes the last valid row.
       yield `${text}${piece.slice(0, piece.indexOf("\uFFFD"))}????????`;
       throw new UsageError("the input is neither UTF-8 nor UTF-16; save it as UTF-8");
     }

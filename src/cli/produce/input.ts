@@ -1,4 +1,4 @@
-/** Chooses where the texts of the records come from: lines, JSON, CSV, a whole file, arguments or a template. */
+/** Chooses the source of the records' text: lines, JSON, CSV, a whole file, arguments or a template. */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -18,8 +18,8 @@ import type { ProduceOptions } from "./command.ts";
 import { templateLines } from "./template.ts";
 
 /**
- * Returns the lines that --value or --template provide. Returns null if neither flag is given, so that input must be
- * read. Throws {@link UsageError}.
+ * Returns the lines that --value or --template provide. Returns null if neither flag is given; the caller must then
+ * read the input. Throws {@link UsageError}.
  */
 export function givenLines(
   { values, template, count = 1, rate }: ProduceOptions,
@@ -56,8 +56,8 @@ const RETURN = 13;
 const BINARY = /[\x00-\x08\x0e-\x1f]/;
 
 /**
- * Splits text input into lines. Rejects text whose lines end with CR alone, because it is ambiguous: it may be many
- * records, or a single record such as an HL7 message.
+ * Splits text input into lines. Rejects text that uses CR alone as its line ending, because such text is ambiguous. It
+ * may be many records, or a single record such as an HL7 message.
  */
 function textLines(source: ByteSource, maxBytes: number): Lines {
   let [hasNewline, hasReturn] = [false, false];

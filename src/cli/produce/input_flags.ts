@@ -1,4 +1,7 @@
-/** The flags of `sluice produce` for input formats other than lines, and their valid combinations. */
+/**
+ * The flags of `sluice produce` that select an input format other than plain lines. Also checks which flags may be
+ * combined.
+ */
 
 import { UsageError } from "../../core/errors.ts";
 import { parseEscapes } from "../shared/values/escapes.ts";

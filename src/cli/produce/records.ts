@@ -80,8 +80,8 @@ function isBlank(line: Uint8Array): boolean {
 }
 
 /**
- * Returns a function that converts the key or value part of a line to bytes, to null, or to JSON that a schema will
- * encode.
+ * Returns a function that converts the key or value part of a line. That function returns bytes, null, or JSON that is
+ * later encoded with a schema.
  */
 function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema: boolean) {
   if (!hasSchema) return orNull;

@@ -31,8 +31,8 @@ const BATCH_BYTES = 131_072;
 /** The maximum record size to assume when the topic's `max.message.bytes` is unknown. */
 const MAX_RECORD_BYTES = 1_048_576;
 /**
- * How many times larger than its record a JSON line may be. JSON is larger because it writes bytes as `\u0001` or
- * base64, and includes field names that a schema encoding omits.
+ * A JSON line may be this many times larger than its record. JSON is larger because it writes bytes as `\u0001` or
+ * base64. It also includes field names, which a schema encoding omits.
  */
 const JSON_GROWTH = 16;
 /** How long an interrupted command waits for the acknowledgement of records already sent, in milliseconds. */
@@ -58,13 +58,13 @@ class Tally {
   /** Whether the transaction was aborted, so that none of its records is committed. */
   isAborted = false;
   /**
-   * The error that made the rest of the input unreadable, or null. The records in that rest are not counted, because
-   * their number is unknown.
+   * The error that made the rest of the input unreadable, or null. The unread records are not counted, because their
+   * number is unknown.
    */
   unread: string | null = null;
   /** Whether the user was informed that brokers are temporarily rejecting records. */
   isRetryTold = false;
-  /** The first reasons why records were not stored. */
+  /** The first few reasons why records were not stored. */
   readonly reasons: string[] = [];
 
   onDelivery = (report: DeliveryReport): void => {
@@ -262,7 +262,7 @@ async function feed(
     const timed = delayMs === undefined ? record : dueAt(record, clock.wallMs() + delayMs);
     return producer.send(topic, placed(timed, options, cluster));
   };
-  /** Records that wait to be encoded with a schema in one batch, by line number. */
+  /** The records that still have to be encoded with a schema, by line number. They are encoded together. */
   const drafts = new Map<number, Draft>();
   const sendDrafts = async () => {
     const numbers = [...drafts.keys()];
@@ -309,15 +309,15 @@ async function feed(
       if (taken !== undefined) await interrupts.orAsked(taken);
       if (number % LINES_PER_TURN === 0) await timers.yield();
     }
-    // Sends the pending drafts before the next read, because they point into the read buffer, which that read
-    // overwrites.
+    // Sends the pending drafts before the next read. The drafts point into the read buffer, and the next read
+    // overwrites that buffer.
     if (drafts.size > 0) await sendDrafts();
   }
 }
 
 /**
- * Drops a record's own partition number if the topic has no such partition, so that the key selects one. This happens
- * when records are copied to a topic with fewer partitions.
+ * Drops a record's partition number if the topic has no such partition. The record's key then selects the partition.
+ * This happens when records are copied to a topic with fewer partitions.
  */
 function placed(
   record: ProducerRecord,

@@ -51,8 +51,8 @@ export class RecordWriter {
   }
 
   /**
-   * Warns if consumers would resolve the schema id to a different schema. This is possible because a record contains
-   * the schema id, but not the registry context of that id.
+   * Warns if consumers would resolve the schema id to a different schema. This can happen because a record stores only
+   * the schema id, and not the registry context that the id belongs to.
    */
   async #warnOfOtherSchema(subject: string, { id, schema }: Writer, part: RecordPart): Promise<void> {
     const { topic } = this.#options;

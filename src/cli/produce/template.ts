@@ -13,8 +13,8 @@ type Part = (number: number) => string | number;
 const BATCH_LINES = 1_000;
 
 /**
- * Generates lines from a template. With `isSlow`, each line is generated just before it is sent, so that its time is
- * current. Throws {@link UsageError}.
+ * Generates lines from a template. With `isSlow`, each line is generated just before it is sent, so that any timestamp
+ * in it is current. Throws {@link UsageError}.
  */
 export function templateLines(
   template: string,

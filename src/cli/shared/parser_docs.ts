@@ -77,8 +77,8 @@ function argumentsIn(usage: Usage, isOptional = false, repeats = false): Omit<Ar
 }
 
 /**
- * Returns the names of the repeatable options (`type` "multiple") or of the optional options (`type` "optional") in a
- * usage tree.
+ * Returns option names from a usage tree. With `type` "multiple", returns the repeatable options. With `type`
+ * "optional", returns the optional ones.
  */
 function optionsBelow(type: "multiple" | "optional", usage: Usage, isBelow = false): Set<string> {
   const names = new Set<string>();

@@ -96,8 +96,8 @@ function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<S
 }
 
 /**
- * Opens the state directory. If none is available, logs a warning and returns null, and the stores stay in memory.
- * Throws instead if the user chose the unusable directory.
+ * Opens the state directory. If no directory is usable, logs a warning and returns null; the stores then stay in
+ * memory. But if the user chose the directory explicitly and it is unusable, this function throws.
  */
 async function stateDirectoryOf(
   { applicationId }: Topology,

@@ -47,7 +47,7 @@ export async function programText(file: string, context: CliContext): Promise<st
  * Loads the streams that a file declares. Throws `UsageError` if the file is missing or declares nothing, and
  * `CommandError` if its code fails.
  *
- * If `code` is given, that file is imported instead, for example one with the bundled {@link programText}.
+ * `code` optionally names another file to import instead, such as a file that holds the bundled {@link programText}.
  */
 export async function loadProgram(file: string, context: CliContext, code = file): Promise<Program> {
   const run = await bundled(
@@ -68,7 +68,7 @@ export async function loadProgram(file: string, context: CliContext, code = file
   throw new UsageError(`"${file}" declares no stream; expected a file that calls stream() of "${LIBRARY}"`);
 }
 
-/** Adds the location in the user's code to an error that was thrown there. Returns other errors unchanged. */
+/** If an error was thrown in the user's code, adds its location in that code. Returns other errors unchanged. */
 export function placed(error: unknown): unknown {
   const calls = error instanceof CommandError ? [] : callsIn(error);
   return calls.length === 0 ? error : new CommandError([messageOf(error).split("\n")[0]!, ...calls]);

@@ -1,6 +1,7 @@
 /**
- * Converts records printed by `sluice consume --format json` to the values that a running program would get. Protobuf's
- * JSON has 64-bit integers as text, and only the schema distinguishes them from strings of digits.
+ * Converts the records that `sluice consume --format json` prints to the values that a running program would get. This
+ * needs the schema, because Protobuf's JSON writes 64-bit integers as strings. Only the schema can distinguish them
+ * from real strings of digits.
  */
 
 import { decodeText } from "../../schemas/json_output.ts";
@@ -78,8 +79,8 @@ export class PrintedValues {
 }
 
 /**
- * Whether decoding the record's bytes yields the printed JSON. It may not, if the schema id came from another cluster
- * or the user has edited the JSON.
+ * Whether decoding the record's bytes yields the printed JSON. The two can differ if the schema id came from another
+ * cluster, or if the user has edited the JSON.
  */
 function isDecodedAs(json: string, decode: () => string): boolean {
   try {

@@ -47,8 +47,8 @@ export const resetCommand = defineCommand({
           `Stop its instances first; "sluice stream pause ${id}" stops a deployed program.`,
         ]);
       }
-      // Deletes the group before the topics. If an instance has just started, the coordinator rejects this, and the
-      // reset stops before any topic is deleted.
+      // Deletes the group before the topics. If an instance has just started, the coordinator refuses to delete the
+      // group. The reset then stops before any topic is deleted.
       const deleted = await admin.delete();
       if (deleted.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) {
         mustSucceed(`delete group "${id}"`, deleted);
@@ -76,8 +76,8 @@ async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
 }
 
 /**
- * Guesses the internal topics of an application that an earlier release created. The name prefix alone is not enough:
- * the topics of "orders-eu" also start with "orders-".
+ * Guesses the internal topics of an application that was created with an earlier Sluice release. Matching the name
+ * prefix is not enough. For example, the topics of the application "orders-eu" also start with "orders-".
  */
 async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const groups = (await listGroups(cluster)).map(({ groupId }) => groupId);

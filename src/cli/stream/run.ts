@@ -84,7 +84,7 @@ async function runProgram(
   });
 }
 
-/** Returns advice for an error that ends the program. The advice also states its drawback. */
+/** Returns advice for an error that ends the program. Each piece of advice also says what it costs to follow it. */
 function adviceFor(error: unknown): string[] {
   if (error instanceof DatabaseError) {
     return [

@@ -31,7 +31,8 @@ export function registryOf(
 
 /**
  * Parses a schema in this process instead of in the helper process, because a stream program needs decoded values
- * without delay. This is safe because the program has its own process, which has resource limits when deployed.
+ * without delay. This is safe because each program runs in its own process, and a deployed program's process has
+ * resource limits.
  */
 async function parsed(
   found: FoundSchema | null,

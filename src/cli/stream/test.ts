@@ -118,8 +118,8 @@ function topicFinder(topology: Topology, otherwise: string | undefined): (line: 
 }
 
 /**
- * Returns whether the program reads a topic's keys and values with a schema. The test input gives such data as JSON, as
- * in the `decodedKey` and `decodedValue` of `sluice consume --format json`.
+ * Returns whether the program reads a topic's keys and values with a schema. If so, the test input gives them as JSON,
+ * like the fields `decodedKey` and `decodedValue` of `sluice consume --format json`.
  */
 function schemasOf(topic: string, topology: Topology): WithSchemas {
   const serdes = serdesOfSource(topology, topic);

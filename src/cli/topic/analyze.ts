@@ -1,4 +1,4 @@
-/** `sluice topic analyze`: reads the batches of a period, without decompressing them. */
+/** `sluice topic analyze`: reads the batches from a time range, without decompressing them. */
 
 import type { Cluster } from "../../client/cluster.ts";
 import { fetchOnce } from "../../client/consumer/fetch_once.ts";
@@ -59,7 +59,7 @@ export const analyzeCommand = defineCommand({
 });
 
 /**
- * Reads the batches between the start and end of each of `points`. Returns the number of records, and the number of
+ * Reads the batches in the offset range of each entry in `points`. Returns the number of records, and the number of
  * batches of each size.
  */
 async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) {

@@ -6,7 +6,10 @@ import type { ConnectionOptions } from "../shared/connection/connect.ts";
 import { configName, parseConfig } from "../shared/values/config_values.ts";
 import { type Message, message, multiple, option, valueOf } from "../shared/values/options.ts";
 
-/** The value of --config: either a topic config, or a client config file as in all other commands. */
+/**
+ * The value of --config. It is either a topic config or the path of a client config file. In all other commands,
+ * --config means only the file.
+ */
 type ConfigOrFile = readonly [name: string, value: string] | { readonly file: string };
 
 function parseConfigOrFile(text: string): ConfigOrFile {

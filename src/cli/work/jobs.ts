@@ -9,7 +9,7 @@ export interface Jobs {
   ready?(): Promise<void>;
   /** Runs the job for one record. Rejects only if no job can run at all, which stops the worker. */
   run(delivery: Delivery): Promise<Outcome>;
-  /** Called when the worker is stopping. Jobs that are still waiting to begin give up. */
+  /** Called when the worker is stopping. Jobs that have not begun yet are abandoned. */
   stop(): void;
   /** Ends the running jobs at once. */
   kill(): void;
@@ -30,9 +30,9 @@ export function failure(
 }
 
 /**
- * All fields of a record except its value, with names such as `KEY` and `HEADER_TRACE_ID`. Bytes that are not UTF-8, or
- * contain NUL, are encoded in base64, and their name gets the suffix `_BASE64`. If several headers have the same name,
- * the last one wins.
+ * Returns all fields of a record except its value, under names such as `KEY` and `HEADER_TRACE_ID`. If a field is not
+ * valid UTF-8 or contains NUL, it is encoded in base64, and its name gets the suffix `_BASE64`. If several headers have
+ * the same name, the last one wins.
  */
 export function fieldsOf(delivery: Delivery): Map<string, string> {
   const { topic, partition, offset, timestamp, deliveryCount, key, value, headers } = delivery;

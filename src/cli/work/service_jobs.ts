@@ -1,4 +1,7 @@
-/** Sends each record to an HTTP service: the value is the body of a POST request, and the rest is in its headers. */
+/**
+ * Sends each record to an HTTP service in a POST request. The record's value is the request body, and its other fields
+ * are request headers.
+ */
 
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
 import { toBase64 } from "../../core/bytes/base64.ts";
@@ -13,8 +16,8 @@ import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs } from "./jobs.ts";
 
 /**
- * The default HTTP status that rejects a record: Unprocessable Content (RFC 9110). Other 4xx statuses do not reject it,
- * because a wrong URL or login can also cause them.
+ * The default HTTP status with which the service rejects a record: Unprocessable Content (RFC 9110). Other 4xx statuses
+ * do not count as a rejection, because a wrong URL or login can also cause them.
  */
 const REJECT_STATUS = 422;
 /** Upper limit for the response body. A longer body is ignored. */
@@ -83,8 +86,8 @@ export function serviceJobs(given: URL, options: WorkOptions, context: CliContex
   }
 
   /**
-   * Waits until the service accepts connections, before any record is fetched. A record fetched earlier would lose a
-   * delivery attempt if the worker stopped while waiting.
+   * Waits until the service accepts connections. No record is fetched before then. Otherwise, if the worker stopped
+   * during this wait, a fetched record would lose one of its delivery attempts.
    */
   async function ready(): Promise<void> {
     const hasProxy = Object.keys(context.process.environment()).some((name) => PROXY_VARIABLE.test(name));

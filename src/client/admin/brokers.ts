@@ -22,8 +22,8 @@ export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boo
 }
 
 /**
- * Checks whether the process at a broker's address is really that broker. It requests the broker's own configs, which
- * any other broker refuses. Returns null if the client may not read them.
+ * Checks whether the process at a broker's address is really that broker. The check requests the configs of that
+ * broker, because any other broker would refuse this request. Returns null if the client may not read the configs.
  */
 export async function isItself(cluster: Cluster, brokerId: number): Promise<boolean | null> {
   const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };

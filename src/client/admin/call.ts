@@ -1,4 +1,4 @@
-/** Repeats requests when another broker has become the controller, or when an error is temporary. */
+/** Retries requests if the controller has moved to another node, or if an error is temporary. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";

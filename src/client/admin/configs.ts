@@ -30,7 +30,7 @@ export function resourceText({ type, name }: ConfigResource): string {
   return name === "" ? "all brokers" : `broker ${name}`;
 }
 
-/** Where a value comes from, in the order of Kafka's numbers. */
+/** The possible sources of a config value, in the order of Kafka's numeric codes. */
 const sources = [
   "unknown",
   "topic",
@@ -139,8 +139,8 @@ const SET = 0;
 const DELETE = 1;
 
 /**
- * Changes some configs of a resource and keeps the others (KIP-339). A request about one broker goes to that broker.
- * Set `byController` to send it to the controller instead, if the broker might be down.
+ * Changes some configs of a resource and keeps the others (KIP-339). A request about one broker normally goes to that
+ * broker. If the broker might be down, set `byController` to send the request to the controller instead.
  */
 export async function alterConfigs(
   cluster: Cluster,

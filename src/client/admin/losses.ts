@@ -13,8 +13,8 @@ export function damagedReplicas(dirs: readonly LogDirDescription[]): ReplicaSize
 }
 
 /**
- * Accepts the loss of the records that no live replica has, so that these replicas can continue. Outcomes are named
- * `topic-partition`.
+ * Accepts the loss of the records that no live replica has, so that the given `replicas` can continue without them.
+ * Outcomes are named `topic-partition`.
  */
 export async function acceptLosses(cluster: Cluster, replicas: readonly ReplicaSize[]): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];

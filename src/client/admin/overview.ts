@@ -37,8 +37,8 @@ export interface BrokerOverview extends BrokerDescription {
 /** A partition that is being reassigned, and its progress. */
 export interface ReassignmentProgress extends Reassignment {
   /**
-   * The size of the leader's replica; `movedBytes` is the total size of the new replicas so far. Each is null if
-   * unknown.
+   * `leaderBytes` is the size of the leader's replica. `movedBytes` is the total size of the new replicas so far. Each
+   * is null if unknown.
    */
   readonly leaderBytes: number | null;
   readonly movedBytes: number | null;
@@ -49,8 +49,8 @@ export interface Totals {
   readonly partitions: number;
   readonly replicas: number;
   /**
-   * The numbers of partitions that have replicas out of sync, that have too few in-sync replicas for acks=all, and that
-   * have no leader.
+   * `underReplicated` counts the partitions with replicas that are out of sync. `underMinIsr` counts those with too few
+   * in-sync replicas for acks=all. `offline` counts those without a leader.
    */
   readonly underReplicated: number;
   readonly underMinIsr: number;
@@ -69,9 +69,9 @@ export interface ClusterOverview {
 }
 
 /**
- * Collects the state of the whole cluster. Values that a broken cluster does not return are null.
+ * Collects the state of the whole cluster. If the cluster is broken and cannot provide a value, that value is null.
  *
- * For repeated calls, pass a separate `controllerClient`. A connection's responses come in order, so a request that
+ * For repeated calls, pass a separate `controllerClient`. Responses on a connection come in order, so a request that
  * waits for an unreachable controller delays all later requests.
  */
 export async function describeOverview(
@@ -150,8 +150,8 @@ function* countPartitions(
   minIsr: ReadonlyMap<string, string>,
   moves: readonly Reassignment[],
 ): Generator<void, { readonly totals: Totals; readonly byBroker: ReadonlyMap<number, Hosted> }> {
-  // Counts the replicas that each move is adding. They are not in sync yet, but must not make their partition count as
-  // under-replicated.
+  // Counts the replicas that each move is adding. These replicas are not in sync yet, but that alone does not make the
+  // partition under-replicated.
   const coming = new Map(moves.map((one) => [`${one.topic}-${one.partition}`, one.adding.length]));
   const byBroker = new Map<number, { leaders: number; replicas: number }>();
   const totals = { partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 };

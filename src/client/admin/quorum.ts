@@ -26,7 +26,10 @@ export interface QuorumReplica {
   readonly logEndOffset: number;
   /** How many records this replica is behind the leader. */
   readonly lag: number;
-  /** When this replica last fetched, and when it was last caught up, in Unix milliseconds; -1 for never. */
+  /**
+   * The time of this replica's last fetch, and the time at which it was last caught up. Both are in Unix milliseconds,
+   * or -1 for never.
+   */
   readonly lastFetchMs: number;
   readonly lastCaughtUpMs: number;
   /**
@@ -127,8 +130,9 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey): Promise<vo
 const UNCHANGED: ReadonlySet<number> = new Set([ErrorCode.DUPLICATE_VOTER, ErrorCode.VOTER_NOT_FOUND]);
 
 /**
- * Whether the voter change has taken effect although the leader rejected it. This can happen when a controller loses
- * leadership during the change. The request is then repeated, and the new leader may already have the change.
+ * Whether the voter change has taken effect although the leader rejected the request. This can happen when a controller
+ * loses leadership during the change. The request is then repeated, and the new leader rejects it if it already has the
+ * change.
  */
 async function isDone(
   cluster: Cluster,

@@ -25,7 +25,7 @@ export interface TransactionListing {
 export interface TransactionDescription extends TransactionListing {
   readonly producerEpoch: number;
   readonly timeoutMs: number;
-  /** When the last transaction began, in milliseconds since 1970; null when there was none. */
+  /** The time at which the last transaction began, in milliseconds since 1970; null if there was none. */
   readonly startMs: number | null;
   readonly partitions: readonly TopicPartition[];
 }
@@ -36,7 +36,7 @@ export interface HangingTransaction extends TopicPartition {
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
   readonly startOffset: number;
-  /** When the transaction's producer last wrote to the partition, in milliseconds since 1970. */
+  /** The time at which the transaction's producer last wrote to the partition, in milliseconds since 1970. */
   readonly lastWriteMs: number;
 }
 
@@ -49,8 +49,8 @@ export function isOpen({ state }: { readonly state: string }): boolean {
 }
 
 /**
- * Lists the transactional ids on all brokers, sorted by name. `openForMs` selects the ids whose transaction began more
- * than that time ago. Unless `states` is given, the transaction must also still be open.
+ * Lists the transactional ids on all brokers, sorted by name. With `openForMs`, lists only the ids whose transaction
+ * began more than `openForMs` milliseconds ago. That transaction must also still be open, unless `states` is given.
  */
 export async function listTransactions(
   cluster: Cluster,
@@ -145,8 +145,8 @@ export async function findHanging(
     if (!isKnown) hanging.push(one);
   }
   if (hanging.length === 0) return [];
-  // Reads the partitions again, and keeps only the transactions that are still open. Others ended normally before their
-  // coordinator was asked, so they are not hanging.
+  // Reads the partitions again, and keeps only the transactions that are still open. The other transactions are not
+  // hanging: they ended normally before their coordinator was asked about them.
   const still = new Set((await openIn(cluster, places)).map(nameOfOpen));
   return hanging.filter((one) => still.has(nameOfOpen(one)));
 }
@@ -194,7 +194,7 @@ export async function abortHanging(cluster: Cluster, hanging: HangingTransaction
     markers: [{
       producerId,
       producerEpoch,
-      // Uses 0 if the coordinator epoch is unknown, which is the case until the partition has a marker of this
+      // Uses 0 if the coordinator epoch is unknown. It stays unknown until the partition gets its first marker for this
       // producer.
       coordinatorEpoch: Math.max(0, coordinatorEpoch),
       transactionResult: false,

@@ -32,8 +32,8 @@ export interface ClientConnectionOptions {
   /** The timeout for connecting, and for each request of the version negotiation and login, in milliseconds. */
   readonly connectTimeoutMs?: number;
   /**
-   * If true, a timeout fails only its own request. Earlier requests keep waiting, but new requests need another
-   * connection. If false, a timeout closes the connection and fails all requests.
+   * If true, a timeout fails only the request that timed out. Earlier requests keep waiting, but new requests need
+   * another connection. If false, a timeout closes the connection and fails all requests.
    */
   readonly timesOutAlone?: boolean;
   /** The SASL login; null or omitted if the broker requires none. */
@@ -52,7 +52,10 @@ export interface SendOptions {
   readonly noResponse?: boolean;
   /** The approximate size of a large request, so that its buffer need not grow repeatedly. */
   readonly sizeHintBytes?: number;
-  /** Provides the buffer for the response, to which its byte fields refer. By default each response has a new buffer. */
+  /**
+   * Provides the buffer for the response. The byte fields of the response point into this buffer. By default each
+   * response has a new buffer.
+   */
   readonly allocate?: (length: number) => Uint8Array<ArrayBuffer>;
 }
 
@@ -79,8 +82,7 @@ export class ClientConnection {
   #correlationId = 0;
   #closed: unknown;
   /**
-   * Set when the connection is retired: the error with which new requests fail, while earlier requests still wait for
-   * their responses.
+   * The error for new requests after the connection has been retired. Earlier requests still wait for their responses.
    */
   #retired: unknown;
   /** The number of requests without a response. */

@@ -1,4 +1,4 @@
-/** Connections by name, each opened when it is first needed, and again after it was lost. */
+/** A set of named connections. Each one is opened when it is first needed, and is reopened after it was lost. */
 
 import { type Address, NetworkError } from "../../platform/network/network.ts";
 import { ClientConnection, type ClientConnectionOptions } from "./connection.ts";

@@ -5,7 +5,8 @@ import type { Timer, Timers } from "../../platform/platform.ts";
 
 /**
  * How long to wait for one address before also trying the next one, in milliseconds (RFC 8305 section 5). A machine
- * that is down never responds, so trying addresses strictly one by one would cost a full timeout each.
+ * that is down never responds. If addresses were tried strictly one by one, each such machine would cost a full
+ * timeout.
  */
 const NEXT_ATTEMPT_DELAY_MS = 250;
 

@@ -6,11 +6,14 @@ import { type Connection, NetworkError } from "../../platform/network/network.ts
 /** The size of the read-ahead buffer, for networks that do not deliver chunks. */
 const BUFFER_BYTES = 32 * 1024;
 /**
- * Upper limit of memory that is allocated just because a frame's length field asks for it. Beyond that, the buffer
- * grows only as bytes arrive.
+ * The maximum size to allocate in advance, based only on a frame's length field. Beyond this size, the buffer grows
+ * only as bytes arrive.
  */
 const TRUSTED_BYTES = 4 * 1024 * 1024;
-/** Larger chunks are freed at once. The garbage collector would free them much later, outside the CPU cache. */
+/**
+ * A chunk larger than this is freed at once. The garbage collector would free it much later, when it is no longer in
+ * the CPU cache.
+ */
 const FREED_BYTES = 2048;
 const LENGTH_BYTES = 4;
 
@@ -32,7 +35,8 @@ export async function readFrames(stream: Connection, receiver: FrameReceiver): P
   const frames = new FrameAssembler(receiver);
   if (stream.takeChunks === undefined) await readInto(stream, frames);
   else await readChunks(stream, frames);
-  // Brokers respond to the first request of every accepted client, even before its login. So silence is worth a mention.
+  // The message says whether the server has never responded. That is unusual, because brokers respond to the first
+  // request of every accepted client, even before its login.
   const when = frames.hasRead ? "" : " without a response";
   throw new NetworkError("reset", `the server closed the connection${when}`);
 }
@@ -53,7 +57,10 @@ async function readChunks(stream: Connection, frames: FrameAssembler): Promise<v
   if (hasFailed) throw failure;
 }
 
-/** Reads small frames through a read-ahead buffer, and the rest of a started frame directly into its own buffer. */
+/**
+ * Reads small frames through a read-ahead buffer. Once a frame has started, its remaining bytes are read directly into
+ * the frame's own buffer.
+ */
 async function readInto(stream: Connection, frames: FrameAssembler): Promise<void> {
   const buffer = new Uint8Array(BUFFER_BYTES);
   while (true) {
@@ -68,7 +75,7 @@ async function readInto(stream: Connection, frames: FrameAssembler): Promise<voi
 class FrameAssembler {
   hasRead = false;
   readonly #receiver: FrameReceiver;
-  /** The length of the current frame, and the number of bytes of that field that have arrived. */
+  /** The length of the current frame, and how many bytes of its length field have arrived so far. */
   #length = 0;
   #lengthBytes = 0;
   /** The buffer of the current frame; null until its length is known. */
@@ -79,7 +86,7 @@ class FrameAssembler {
     this.#receiver = receiver;
   }
 
-  /** Copies the next `count` bytes of the stream from the start of `bytes`. */
+  /** Consumes the first `count` bytes of `bytes` as the next bytes of the stream. They are copied. */
   accept(bytes: Uint8Array, count: number): void {
     this.hasRead = true;
     for (let at = 0; at < count;) {
@@ -114,7 +121,9 @@ class FrameAssembler {
     const length = this.#length;
     const { maxFrameBytes } = this.#receiver;
     // A TLS listener responds to plain text with a TLS alert of version 3.x, which begins with these bytes.
-    if (length >>> 16 === 0x1503) throw new NetworkError("tls", "cannot read response: the server expects TLS");
+    if (length >>> 16 === 0x1503) {
+      throw new NetworkError("tls", "cannot read response: the server expects TLS");
+    }
     if (length < 4 || length > maxFrameBytes) {
       throw new DecodeError(`cannot read response: invalid length ${length}; expected 4 to ${maxFrameBytes}`);
     }

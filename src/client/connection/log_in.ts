@@ -52,8 +52,8 @@ class MechanismError extends BrokerError {
 }
 
 /**
- * If `error` says that the server does not support the SASL mechanism, lets `login` choose another one. Returns whether
- * it did. Throws {@link BrokerError} if `login` refuses the offered mechanisms.
+ * If `error` says that the server does not support the SASL mechanism, lets `login` choose another mechanism. Returns
+ * true if another one was chosen. Throws {@link BrokerError} if `login` refuses the offered mechanisms.
  */
 export async function choosesAnother(
   login: ClientLogin,

@@ -1,4 +1,7 @@
-/** Buffers that the responses of one connection reuse in rotation, so that they create no large garbage. */
+/**
+ * The responses of one connection reuse these buffers in rotation. This avoids leaving large buffers to the garbage
+ * collector.
+ */
 export class ResponseBuffers {
   readonly #buffers: Uint8Array<ArrayBuffer>[];
   #next = 0;

@@ -23,8 +23,9 @@ export interface FetchOnceOptions {
 }
 
 /**
- * Fetches as many records from an offset on as fit into one response. Throws the errors of `askLeaders`, `BrokerError`
- * with OFFSET_OUT_OF_RANGE for an invalid offset, and `DecodeError` for a corrupt batch.
+ * Fetches records starting at an offset, as many as fit into one response. Throws `BrokerError` with
+ * OFFSET_OUT_OF_RANGE for an invalid offset, and `DecodeError` for a corrupt batch. Also throws the errors of
+ * `askLeaders`.
  */
 export async function fetchOnce(
   cluster: Cluster,
@@ -35,8 +36,8 @@ export async function fetchOnce(
     action: "fetch",
     ask: async (brokerId) => {
       const { topicId = ZERO_UUID, partitions = [] } = cluster.known(topic) ?? {};
-      // Sends the leader epoch. Without it, a former leader would respond as a follower, and may lack records
-      // (KIP-392).
+      // Sends the leader epoch. Without the epoch, a former leader would serve the fetch as a follower (KIP-392),
+      // although it may lack records.
       const leaderEpoch = partitions[partition]?.leaderEpoch ?? -1;
       const place = { topic, topicId, partition, offset: options.offset, leaderEpoch };
       return [await askLeader(cluster, brokerId, place, options)];

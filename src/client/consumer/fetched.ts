@@ -189,7 +189,10 @@ function wholeBatches({ topic, partition }: TopicPartition, bytes: Uint8Array): 
   return batches;
 }
 
-/** Returns a filter for batches that applications see: no markers and no aborted transactions (KIP-98). */
+/**
+ * Returns a filter that keeps only the batches that applications see. It drops markers and aborted transactions
+ * (KIP-98).
+ */
 function visibility(aborted: readonly AbortedTransaction[] | null): (batch: BatchView) => boolean {
   const coming = [...aborted ?? []].sort((a, b) => a.firstOffset - b.firstOffset);
   const open = new Set<Long>();

@@ -33,7 +33,10 @@ interface Reading extends FetchPlace {
   offset: number;
   leaderEpoch: number;
   leaderId: number;
-  /** The epoch that is sent so that a new leader checks for log divergence. Cleared once that leader has responded. */
+  /**
+   * The epoch that the fetcher sends so that a new leader can check for log divergence. It is cleared once that leader
+   * has responded.
+   */
   lastFetchedEpoch: number;
   /** The epoch of the last fetched batch. */
   fetchedEpoch: number;
@@ -144,7 +147,7 @@ export class Fetcher {
     this.#room.open();
   }
 
-  /** Starts fetching from every leader without a running fetch. */
+  /** Starts a fetch for each leader that has no fetch running. */
   #askAll(): void {
     if (this.#ended) return;
     let needsLeaders = false;
@@ -232,8 +235,8 @@ export class Fetcher {
     }
     reading.offset = records.nextOffset;
     reading.fetchedEpoch = records.leaderEpoch;
-    // Moves this partition to the end of the fetch order, so that others do not starve: a full response omits the
-    // partitions listed last.
+    // Moves this partition to the end of the fetch order, so that other partitions do not starve. When a response is
+    // full, the broker omits the partitions that are listed last.
     this.#readings.delete(keyOf(reading));
     this.#readings.set(keyOf(reading), reading);
     this.#queue.pushLast({ reading, records });
@@ -251,8 +254,9 @@ export class Fetcher {
   }
 
   /**
-   * Resets a partition to its log start offset, after the offset was out of range or the topic was recreated. Returns
-   * false if that lookup must be retried, for example because a broker does not know the new topic yet.
+   * Resets a partition to its log start offset. Called when the offset was out of range or the topic was recreated.
+   * Returns false if looking up the log start offset must be retried, for example because a broker does not know the
+   * new topic yet.
    */
   async #reset(reading: Reading): Promise<boolean> {
     const { isolation } = this.#options;

@@ -18,8 +18,8 @@ export interface FetcherOptions {
   /** How long all brokers may be unreachable before reading fails, in milliseconds. */
   readonly outageTimeoutMs: number;
   /**
-   * Decides what happens when a topic is deleted: true waits for the topic to be created again, false fails with an
-   * error.
+   * Decides what happens when a topic is deleted. If it returns true, the consumer waits for the topic to be created
+   * again. If it returns false, reading fails with an error.
    */
   readonly mayVanish?: (topic: string) => boolean;
   /**

@@ -1,6 +1,6 @@
 /**
- * Finds the last N records of a partition. Transaction markers, aborted records and those removed by compaction use
- * offsets too, so subtracting N from the end is not enough.
+ * Finds the last N records of a partition. Subtracting N from the end offset is not enough, because not every offset
+ * holds a visible record. Transaction markers, aborted records and records removed by compaction use offsets too.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -15,8 +15,8 @@ import type { StartingPoint } from "./positions.ts";
 /** The maximum size of one fetch, in bytes. */
 const PIECE_BYTES = 262_144;
 /**
- * Limits the bytes read in the search for the last N records. The partitions share `all` equally, but each may read at
- * least `each`.
+ * Limits the bytes read in the search for the last N records. The total, `all`, is divided equally among the
+ * partitions. However, every partition may read at least `each` bytes.
  */
 const MAX_BYTES = { all: 33_554_432, each: 1_048_576 } as const;
 /** Upper limit of backward steps in the search. Each step covers twice as many offsets as the previous one. */
@@ -63,8 +63,8 @@ export async function withTails(
 }
 
 /**
- * Finds the offset of the first of the last `count` records. Fewer records may follow that offset if the search hits
- * its limits or cannot read the partition.
+ * Finds the offset at which the last `count` records begin. If the search hits its limits or cannot read the partition,
+ * fewer than `count` records may follow the returned offset.
  */
 async function tailOffset(
   cluster: Cluster,
@@ -113,8 +113,8 @@ class Tail {
   }
 
   /**
-   * Checks whether the offsets from `from` to `to` have no gaps. Of a long range it checks only the beginning. This
-   * shortcut avoids reading the range twice, because most topics have no gaps.
+   * Checks whether the offsets from `from` to `to` have no gaps. If the range is long, only its beginning is checked.
+   * Most topics have no gaps, and for them this shortcut avoids reading the range twice.
    */
   async beginsDense(from: number, to: number): Promise<boolean> {
     for (let next = from; next < to && this.#bytes < PIECE_BYTES;) {
@@ -126,8 +126,8 @@ class Tail {
   }
 
   /**
-   * Counts the records from `from` to `to`, the range just before the part that is already counted. Returns false if
-   * the byte limit is exceeded.
+   * Counts the records in the offset range from `from` to `to`. This range ends where the previously counted range
+   * begins. Returns false if the byte limit is exceeded.
    */
   async read(from: number, to: number): Promise<boolean> {
     let offsets: number[] = [];

@@ -34,8 +34,8 @@ export class TopicFollower {
   }
 
   /**
-   * Applies all new committed records, or waits up to `maxWaitMs` for the first one. Throws as `fetchOnce` does; if the
-   * topic does not exist, the state is empty afterwards.
+   * Applies all new committed records. If there are none, waits up to `maxWaitMs` for the first one. Throws the same
+   * errors as `fetchOnce`. If the topic does not exist, the state is emptied.
    */
   async read(cluster: Cluster, maxWaitMs = 0): Promise<void> {
     try {
@@ -65,8 +65,8 @@ export class TopicFollower {
     }
     const topicId = cluster.known(this.#topic)?.topicId ?? null;
     if (topicId !== this.#topicId) {
-      // A changed topic id means that the topic was recreated, so reading starts again. On the first read the id only
-      // becomes known, and the fetched records are valid.
+      // A changed topic id means that the topic was recreated, so reading starts again. The first read is an exception:
+      // it learns the id for the first time, so its records are valid.
       const hasBegun = this.#nextOffset > 0;
       this.#restart(topicId, 0);
       if (hasBegun) return false;

@@ -40,8 +40,8 @@ export class ConsumerMembership implements GroupMembership {
   readonly #pauses = new HeartbeatPauses();
   readonly #news = new Gate();
   /**
-   * Three stages of the assignment: `#target` is the coordinator's latest, `#given` was passed to the consumer, and
-   * `#reconciled` was applied by the consumer.
+   * Three stages of the assignment. `#target` is the latest assignment from the coordinator. `#given` was passed to the
+   * consumer. `#reconciled` was applied by the consumer.
    */
   #target = NOTHING;
   #given = NOTHING;
@@ -120,8 +120,8 @@ export class ConsumerMembership implements GroupMembership {
     const { coordinator, cluster, options: { groupId, groupInstanceId: instanceId } } = this.#parts;
     const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
     const request = { groupId, memberId: this.memberId, instanceId, memberEpoch };
-    // Sends the leave request only once if the member has no epoch yet. Its first heartbeat may have added it to the
-    // group, but that case is not worth retries.
+    // Does not retry the leave request if the member has no epoch yet. Such a member is in the group only if its first
+    // heartbeat arrived, and that case does not justify retries.
     const timeoutMs = this.generationId === NO_GENERATION ? 0 : LEAVE_TIMEOUT_MS;
     try {
       await coordinator.ask(consumerGroupHeartbeat, request, {
@@ -163,8 +163,8 @@ export class ConsumerMembership implements GroupMembership {
   }
 
   /**
-   * Sends a heartbeat with all fields, not only the changed ones, so that the assignment is repeated if a response is
-   * lost.
+   * Sends a heartbeat with all fields, not only the changed ones. The coordinator then repeats the assignment, which
+   * helps if an earlier response was lost.
    */
   #send() {
     const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;
@@ -186,8 +186,8 @@ export class ConsumerMembership implements GroupMembership {
   }
 
   /**
-   * Stores a new assignment as the target. Omits topics whose ids cannot be resolved to names yet, and then returns
-   * false.
+   * Stores a new assignment as the target. If a topic id cannot be resolved to a name yet, that topic is omitted and
+   * the method returns false.
    */
   async #take(assigned: readonly AssignedTopic[], losses: number): Promise<boolean> {
     const { cluster, onAttention } = this.#parts;

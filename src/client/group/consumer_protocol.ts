@@ -1,7 +1,8 @@
 /**
- * The messages between members of a group, which the coordinator passes on as bytes: an int16 version, then the message
- * (protocol type "consumer"; KIP-429, KIP-792, KIP-881). Decoding is lenient, because members may be clients in
- * different languages. Of a newer version only the known fields are read, and trailing fields may be missing.
+ * The messages that the members of a group exchange (protocol type "consumer"; KIP-429, KIP-792, KIP-881). The
+ * coordinator passes them on as bytes: an int16 version, then the message. Decoding is lenient, because members may be
+ * clients in different languages. If a message has a newer version, only the known fields are read. Trailing fields may
+ * also be missing.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";

@@ -1,6 +1,6 @@
 /**
- * Sends requests to the coordinator of a group or transactional id. It finds the coordinator, and looks it up again
- * when it has moved. Group members use their own connections, because a waiting JoinGroup or Fetch would delay all
+ * Sends requests to the coordinator of a group or transactional id. It finds the coordinator, and looks again when the
+ * coordinator has moved. Group members use their own connections, because a waiting JoinGroup or Fetch would delay all
  * requests behind it.
  */
 
@@ -71,8 +71,8 @@ export class CoordinatorClient {
   #closed = false;
 
   /**
-   * With the option `shared`, uses the cluster's connections instead of its own. That suits requests that the
-   * coordinator answers at once.
+   * With the option `shared`, this client uses the cluster's connections instead of opening its own. That is suitable
+   * for requests that the coordinator answers at once.
    */
   constructor(
     cluster: Cluster,
@@ -92,9 +92,9 @@ export class CoordinatorClient {
   }
 
   /**
-   * Sends a request to the coordinator, and repeats it while the coordinator moves or loads. Throws {@link
-   * UnreachableError} when no response comes in time and {@link BrokerError} when the coordinator cannot be found for
-   * another reason.
+   * Sends a request to the coordinator, and retries while the coordinator is moving or loading. Throws
+   * {@link UnreachableError} if no response comes in time. Throws {@link BrokerError} if the coordinator cannot be
+   * found for another reason.
    */
   async ask<A extends Api>(
     api: A,

@@ -28,7 +28,7 @@ import {
 import { alterStartOffsets, fetchStartOffsets, SHARE_PROTOCOL } from "./start_offsets.ts";
 import { topologyIn } from "./told_topology.ts";
 
-/** The describe API for each group type in which the broker assigns the partitions. */
+/** Some group types let the broker assign the partitions. This maps each such type to its describe API. */
 const describeApis = { consumer: consumerGroupDescribe, share: shareGroupDescribe } as const;
 type AssignedType = keyof typeof describeApis;
 type AssignedGroup = Decoded<(typeof describeApis)[AssignedType]["response"]>["groups"][number];
@@ -145,8 +145,8 @@ export class GroupAdmin {
       throw new BrokerError(`describe group "${this.#groupId}"`, errorCode, errorMessage);
     }
     const isMissing = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || group.groupState === DEAD;
-    // DescribeGroups does not support groups whose partitions the broker assigns, so try the requests for those group
-    // types.
+    // DescribeGroups does not support group types in which the broker assigns the partitions. So this code tries the
+    // describe APIs of those types.
     const other = isMissing ? await this.#describeAs("consumer") ?? await this.#describeAs("share") : null;
     if (other !== null) return other;
     return { ...classicGroupOf(group, this.#coordinator.nodeId), ...isMissing && { state: DEAD } };
@@ -181,8 +181,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Commits offsets for a group without members. If the group has members, all offsets are rejected with
-   * UNKNOWN_MEMBER_ID, or in a share group with NON_EMPTY_GROUP.
+   * Commits offsets for a group without members. If the group has members, all offsets are rejected. The error is
+   * NON_EMPTY_GROUP for a share group, and UNKNOWN_MEMBER_ID for any other group.
    */
   commit(offsets: readonly OffsetToCommit[], protocolType = CONSUMER_PROTOCOL): Promise<CommitResult[]> {
     if (protocolType === SHARE_PROTOCOL) return alterStartOffsets(this.#coordinator, this.#groupId, offsets);

@@ -90,9 +90,9 @@ export async function commitOffsets(
 
 /**
  * Fetches the committed offsets of a group for `places`, or for all partitions if `places` is null. Partitions without
- * a committed offset are omitted. By default the call waits for transactions that commit offsets (KIP-447), as a
- * resuming consumer must. To only inspect the offsets, pass `requireStable: false`. Throws {@link BrokerError} for a
- * rejection, and the errors of {@link CoordinatorClient.ask}.
+ * a committed offset are omitted. By default the call waits for open transactions that commit offsets (KIP-447),
+ * because a consumer that resumes reading needs stable offsets. To only inspect the offsets, pass `requireStable:
+ * false`. Throws {@link BrokerError} for a rejection, and the errors of {@link CoordinatorClient.ask}.
  */
 export async function fetchOffsets(
   cluster: Cluster,
@@ -141,9 +141,9 @@ async function fetchOnce(
 }
 
 /**
- * Fetches the committed offsets of several groups from their common coordinator in one request (KIP-709). A group is
- * missing from the result after a temporary error or on an older broker; call {@link fetchOffsets} for it. After a
- * permanent error, the group has an empty list.
+ * Fetches the committed offsets of several groups from their common coordinator in one request (KIP-709). The result
+ * omits a group if it got a temporary error, or if the broker is too old. Call {@link fetchOffsets} for such a group. A
+ * group that got a permanent error has an empty list.
  */
 export async function fetchOffsetsOfGroups(
   cluster: Cluster,

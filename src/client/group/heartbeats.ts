@@ -22,8 +22,8 @@ export class HeartbeatPauses {
   #failures = 0;
 
   /**
-   * Returns the pause after a successful heartbeat. It is shorter than `intervalMs` while the member waits for
-   * partitions, because they arrive only in a heartbeat response.
+   * Returns the pause after a successful heartbeat. While the member is waiting for partitions, the pause is shorter
+   * than `intervalMs`, because an assignment arrives only in a heartbeat response.
    */
   after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
     this.#failures = 0;

@@ -13,7 +13,7 @@ import { GroupAdmin, type GroupDescription, type GroupListing } from "./group_ad
 import { SHARE_PROTOCOL } from "./start_offsets.ts";
 import { flatten, keyOf } from "./topic_partitions.ts";
 
-/** The lag of a group in one partition that has a committed offset or is assigned to a member. */
+/** The lag of a group in one partition. The partition either has a committed offset or is assigned to a member. */
 export interface PartitionLag extends TopicPartition {
   /** The group's committed offset; null if there is none. */
   readonly committedOffset: Long | null;
@@ -66,7 +66,10 @@ export async function lagOf(
   );
 }
 
-/** A committed offset with the end of its partition and the lag; both are null when the end is unknown. */
+/**
+ * A committed offset, together with its partition's end offset and the lag. If the end offset is unknown, both it and
+ * the lag are null.
+ */
 export type CommittedLag = Omit<CommittedOffset, "lag"> & Pick<PartitionLag, "endOffset" | "lag">;
 
 /**

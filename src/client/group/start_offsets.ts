@@ -12,8 +12,8 @@ import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offs
 export const SHARE_PROTOCOL = "share";
 
 /**
- * Fetches the start offsets and their lags. Partitions that no worker has fetched from are omitted. With `places`, only
- * those partitions are requested, and an error for any of them is thrown.
+ * Fetches the start offsets and their lags. A partition is omitted if no worker has fetched from it yet. If `places` is
+ * given, only those partitions are requested, and the function throws if any of them has an error.
  */
 export async function fetchStartOffsets(
   coordinator: CoordinatorClient,

@@ -1,7 +1,7 @@
 /**
- * Reads the topology description of a stream program from its group's assignments. The group leader puts it in the user
- * data of one member's assignment, so that any client that describes the group can read it. Other assignors use that
- * field for other data.
+ * Reads the topology description of a stream program from its group's assignments. The group leader puts the
+ * description in the user data of one member's assignment. Any client that describes the group can then read it. Other
+ * assignors use that field for other data.
  */
 
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";

@@ -1,4 +1,7 @@
-/** A producer's batch of records for one partition. It lives from its first record until the broker's response. */
+/**
+ * A producer's batch of records for one partition. The batch exists from the time its first record is added until the
+ * broker responds.
+ */
 
 import type { Long } from "../../core/bytes/long.ts";
 import { assert } from "../../core/assert.ts";
@@ -28,7 +31,7 @@ export interface Sequence {
 export class ProducerBatch {
   readonly topic: string;
   readonly partition: number;
-  /** When the batch's first record was added, on the monotonic clock. */
+  /** The time at which the batch's first record was added, on the monotonic clock. */
   readonly createdMs: number;
   /** A number that increases with each new batch. It defines the order of a partition's batches. */
   readonly createdOrder: number;
@@ -41,7 +44,10 @@ export class ProducerBatch {
   mayBeStored = false;
   /** The error of the last attempt. */
   lastError: Error | null = null;
-  /** The callback of each record, by its index in the batch. Null as long as no record has a callback. */
+  /**
+   * The callback of each record, by the record's index in the batch. The whole list is null until a record with a
+   * callback is added.
+   */
   callbacks: (RecordCallback | undefined)[] | null = null;
   #builder: BatchBuilder | null;
   #bytes: Uint8Array<ArrayBuffer> | null = null;
@@ -78,7 +84,7 @@ export class ProducerBatch {
     this.count++;
   }
 
-  /** Closes the batch and compresses it. Returns the builder, which may be used again. */
+  /** Closes the batch and compresses it. Returns the batch's builder, so that the caller can reuse it. */
   seal(): BatchBuilder {
     const builder = this.#builder;
     assert(builder !== null, "a batch is sealed once");
@@ -125,7 +131,7 @@ export class ProducerBatch {
   }
 }
 
-/** Returns the sequence number `count` records after `base`. It wraps from 2^31-1 to 0. */
+/** Returns the sequence number that follows `base` after `count` records. Sequence numbers wrap from 2^31-1 to 0. */
 export function sequenceAfter(base: number, count: number): number {
   return (base + count) % 2147483648;
 }

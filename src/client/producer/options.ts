@@ -8,8 +8,8 @@ import type { Transaction } from "../transactions/transaction.ts";
 /** The options of a producer. Names and defaults follow Kafka's Java client. */
 export interface ProducerOptions {
   /**
-   * How many replicas must have a record before its acknowledgement: -1 for all in sync, 1 for the leader, 0 for
-   * none.
+   * How many replicas must have a record before it is acknowledged. -1 means all in-sync replicas, 1 means the leader,
+   * and 0 means none.
    */
   readonly acks: -1 | 0 | 1;
   /**
@@ -50,7 +50,7 @@ export interface ProducerOptions {
   readonly transaction?: Transaction;
   /** Called for every batch that was stored or has failed. */
   readonly onDelivery?: (report: DeliveryReport) => void;
-  /** Called when a batch was rejected and is retried, with the number of its failed attempts. */
+  /** Called when a rejected batch is retried. `attempts` is the number of failed attempts so far. */
   readonly onRetry?: (reason: Error, attempts: number) => void;
 }
 
@@ -85,7 +85,10 @@ export interface ProducerRecord {
 /** The result for one record. */
 export interface RecordResult {
   readonly partition: number;
-  /** The record's offset. It is -1 if unknown: with acks=0, or if an earlier attempt had already stored the record. */
+  /**
+   * The record's offset, or -1 if it is unknown. The offset is unknown with acks=0, and if an earlier attempt had
+   * already stored the record.
+   */
   readonly offset: number;
   /** The timestamp that the broker assigned, in Unix milliseconds; -1 if the record keeps the producer's timestamp. */
   readonly logAppendTimeMs: number;

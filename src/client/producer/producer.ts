@@ -1,7 +1,7 @@
 /**
- * Sends records to topics, in order and without duplicates unless configured otherwise, like the producer of Kafka's
- * Java client. It collects records in a batch for each partition, its memory is bounded, and every record has a
- * result.
+ * Sends records to topics, like the producer of Kafka's Java client. By default, records are stored in order and
+ * without duplicates. The producer collects records in a batch for each partition, and its memory use is bounded. Every
+ * record gets a result.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -81,7 +81,7 @@ export class Producer {
   }
 
   /**
-   * Whether {@link send} would accept a record for this topic at once. In that case it copies the record's bytes before
+   * Whether {@link send} would accept a record for this topic at once. If so, `send` copies the record's bytes before
    * it returns.
    */
   isReadyFor(topic: string): boolean {

@@ -1,6 +1,6 @@
 /**
- * The queue of one partition's batches: those that wait, in order, and those in flight. It decides when the next batch
- * may be sent without breaking the order, and assigns sequence numbers (KIP-98, KIP-360).
+ * The queue of one partition's batches. It holds the waiting batches in order, and the batches in flight. It decides
+ * when the next batch may be sent without breaking the order, and assigns sequence numbers (KIP-98, KIP-360).
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -13,7 +13,10 @@ export interface ProducerIdentity {
 }
 
 const MAX_EPOCH = 32767;
-/** The number of recent batches per producer that a broker recognises as duplicates when they are resent. */
+/**
+ * A broker remembers this many recent batches of each producer. If one of them is resent, the broker recognises it as a
+ * duplicate.
+ */
 const BATCHES_REMEMBERED = 5;
 
 export interface QueueOptions {
@@ -21,7 +24,7 @@ export interface QueueOptions {
   readonly lingerMs: number;
   readonly deliveryTimeoutMs: number;
   /**
-   * Whether brokers respond to Produce requests, which they do unless acks is 0. Without responses there are no retries
+   * Whether brokers respond to Produce requests. This is true unless acks is 0. Without responses, there are no retries
    * that could reorder batches.
    */
   readonly answered: boolean;
@@ -56,8 +59,8 @@ export class PartitionQueue {
   }
 
   /**
-   * When the next batch may be sent, on the monotonic clock. Infinity if it must wait for a response. With `hurry`,
-   * batches do not wait for more records.
+   * Returns the time at which the next batch may be sent, on the monotonic clock. Returns Infinity if the batch must
+   * wait for a response. With `hurry`, batches do not wait for more records.
    */
   dueMs(hurry: boolean): number {
     const head = this.waiting.first();
@@ -69,20 +72,20 @@ export class PartitionQueue {
   }
 
   /**
-   * Whether the next batch must wait for responses to the batches in flight. In particular, a retried batch must be
-   * alone in flight, or later batches could be stored before it.
+   * Whether the next batch must wait for the responses to the batches in flight. In particular, a retried batch must be
+   * the only batch in flight. Otherwise later batches could be stored before it.
    */
   #isHeldBack(head: ProducerBatch): boolean {
     const { inFlight } = this;
     if (inFlight.length === 0 || !this.#options.answered) return false;
     if (!this.#options.idempotent || this.#mustRestart || head.attempts > 0) return true;
-    // Keeps no more batches in flight than a broker remembers. After a leader change they are resent, and the new
-    // leader must recognise each duplicate.
+    // Limits the batches in flight to the number that a broker remembers. After a leader change they are all resent,
+    // and the new leader must recognise each duplicate.
     if (inFlight.length >= BATCHES_REMEMBERED) return true;
     return inFlight[0]!.attempts > 0;
   }
 
-  /** When the oldest waiting batch exceeds its delivery timeout. */
+  /** The time at which the oldest waiting batch exceeds its delivery timeout. */
   get expiresMs(): number {
     const head = this.waiting.first();
     return head === undefined ? Infinity : head.createdMs + this.#options.deliveryTimeoutMs;
@@ -93,10 +96,13 @@ export class PartitionQueue {
     return this.#mustRestart && this.#identity?.id === identity?.id && this.#identity?.epoch === MAX_EPOCH;
   }
 
-  /** Removes the next batch for sending; it must be sealed. Assigns its sequence number when it has none. */
+  /**
+   * Removes the next batch from the queue for sending. The batch must be sealed. If it has no sequence number yet, it
+   * gets one.
+   */
   take(identity: ProducerIdentity | null): ProducerBatch {
-    // Delays the restart of sequence numbers while the next batch may already be stored. With a new sequence number,
-    // the broker would store it twice.
+    // Does not restart the sequence numbers yet if the broker may already have stored the next batch. If that batch got
+    // a new sequence number, the broker would store it twice.
     if (this.#mustRestart && !this.waiting.first()!.mayBeStored) this.#restart();
     const batch = this.waiting.takeFirst()!;
     if (identity !== null && batch.sequence === null) {
@@ -116,8 +122,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Removes a stored batch from the batches in flight. Also cancels a pending restart of sequence numbers, because the
-   * next batch follows this one without a gap.
+   * Removes a stored batch from the batches in flight. Also cancels any pending restart of the sequence numbers. No
+   * restart is needed, because the next batch follows the stored one without a gap.
    */
   stored(batch: ProducerBatch): void {
     this.answered(batch);
@@ -135,7 +141,10 @@ export class PartitionQueue {
     for (const batch of earlier.reverse()) this.waiting.pushFirst(batch);
   }
 
-  /** Whether a batch that precedes `batch` is still in flight or waiting, so that the broker may still receive it. */
+  /**
+   * Whether an earlier batch than `batch` is still in flight or waiting. If so, the broker may still receive that
+   * earlier batch.
+   */
   hasEarlier(batch: ProducerBatch): boolean {
     const { createdOrder } = batch;
     const head = this.waiting.first();

@@ -1,6 +1,6 @@
 /**
- * Sends the batches of a producer: finds the leaders, limits the requests in flight to each, and handles responses:
- * order, sequence numbers and retries.
+ * Sends the batches of a producer. It finds the leaders, and limits the requests in flight to each leader. It also
+ * handles the responses, and takes care of ordering, sequence numbers and retries.
  */
 
 import { asError, messageOf } from "../../core/errors.ts";
@@ -31,7 +31,7 @@ export interface SenderEvents {
   seal(batch: ProducerBatch): void;
   /** A batch was too large and has been split. */
   onSplit(batch: ProducerBatch, halves: readonly ProducerBatch[]): void;
-  /** Called when a batch is stored or has failed. If `error` is null, `answer` has its offset. */
+  /** Called when a batch is stored or has failed. If `error` is null, `answer` contains the batch's offset. */
   onDone(batch: ProducerBatch, error: Error | null, answer: BatchAnswer): void;
   /** Called after a metadata refresh, because leaders or partitions may have changed. */
   onMetadata(): void;
@@ -58,7 +58,7 @@ const lostSequenceCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
 ]);
 
-/** Errors that a single record of a batch can cause. */
+/** Errors that can be caused by a single record in a batch. */
 const wrongRecordCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD,
   ErrorCode.INVALID_TIMESTAMP,
@@ -77,7 +77,7 @@ export class Sender {
   readonly #options: ProducerOptions;
   readonly #events: SenderEvents;
   readonly #settings: RequestSettings;
-  /** Queues with waiting batches, the longest waiting first. */
+  /** The queues that have waiting batches. The queue that has waited longest is first. */
   readonly #active = new Set<PartitionQueue>();
   /** Maps each batch in flight to the queue of its partition. */
   readonly #queues = new Map<ProducerBatch, PartitionQueue>();
@@ -114,7 +114,10 @@ export class Sender {
     };
   }
 
-  /** Tells the sender that `queue` has a new batch. Sends it now, or sets the timer for when it is due. */
+  /**
+   * Tells the sender that `queue` has a new batch. The sender either sends the batch now, or sets a timer for the time
+   * at which the batch is due.
+   */
   wake(queue: PartitionQueue): void {
     this.#active.add(queue);
     const dueMs = queue.dueMs(this.hurry);
@@ -301,7 +304,8 @@ export class Sender {
   }
 
   /**
-   * Whether splitting the batch may help: the halves may be small enough, or only one half contains the invalid record.
+   * Whether splitting the batch may help. Each half may be small enough for the broker. Or the invalid record ends up
+   * in one half, and the other half can be stored.
    */
   #mayHelpToSplit(errorCode: number): boolean {
     return errorCode === ErrorCode.MESSAGE_TOO_LARGE ||
@@ -325,12 +329,12 @@ export class Sender {
     batch.attempts++;
     batch.mayBeStored = why.lostSequence !== true;
     const isLost = why.lostSequence === true && !queue.hasEarlier(batch);
-    // In a transaction, lost sequence numbers are fatal. They could restart only in a new epoch, and a transaction
-    // cannot change its epoch.
+    // Inside a transaction, it is fatal if the broker has lost the sequence numbers. Restarting them needs a new epoch,
+    // and the epoch cannot change during a transaction.
     const isFinal = !why.retriable || (isLost && this.#options.transaction !== undefined);
     if (isFinal || this.#closed) return this.#fail(queue, batch, error, why.answer);
-    // Restarts the sequence numbers only if no earlier batch is pending. Otherwise the error is expected: every batch
-    // after a failed batch is rejected as out of order.
+    // Restarts the sequence numbers only if no earlier batch is pending. If one is pending, the error is expected,
+    // because the broker rejects every batch after a failed batch as out of order.
     if (isLost) queue.restartSequences();
     const { retryBackoffMs } = this.#options;
     queue.notBeforeMs = this.#nowMs() +

@@ -1,4 +1,4 @@
-/** Writes the time at which a record is due for the workers of a share group. */
+/** Sets the due time of a record: the time from which the workers of a share group may receive it. */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";

@@ -1,6 +1,7 @@
 /**
- * Divides a worker's free job slots among fetches from its brokers. A fetch reserves its slots until the response
- * arrives, and delays acknowledgements on its connection. So only an idle worker sends fetches with a long wait.
+ * Divides a worker's free job slots among the fetches that it sends to its brokers. A fetch reserves its slots until
+ * the response arrives. It also delays acknowledgements on its connection. For these reasons, only an idle worker sends
+ * fetches with a long wait.
  */
 
 import type { FetchLimits, ShareSession } from "./session.ts";
@@ -12,17 +13,22 @@ type Planned = Pick<
 
 const LONG_WAIT_MS = 500;
 /**
- * The maximum wait of a fetch when there are fewer free slots than brokers, so that the brokers are polled in rotation.
+ * The maximum wait of a fetch when there are fewer free slots than brokers. The wait is short, so that the worker can
+ * poll the brokers in turn.
  */
 const TURN_WAIT_MS = 50;
-/** How often a broker that had no records is polled, while another broker has records. */
+/** While one broker has records, a broker that had none is polled at this interval. */
 const PROBE_INTERVAL_MS = 100;
 /**
- * A waiting fetch may delay a job's acknowledgement by at most this fraction of the time that the job has already run.
+ * Limits how long a waiting fetch may delay a job's acknowledgement. The limit is this fraction of the time that the
+ * job has already run.
  */
 const ACKNOWLEDGEMENT_DELAY = 0.25;
 
-/** When a session may fetch again, on the monotonic clock. `all` are the sessions that have partitions. */
+/**
+ * Returns the time at which a session may fetch again, on the monotonic clock. `all` lists the sessions that have
+ * partitions.
+ */
 export function fetchDueMs(session: Planned, all: readonly Planned[]): number {
   const isProbe = session.isDry && all.some(({ isDry }) => !isDry);
   return Math.max(session.retries.notBeforeMs, isProbe ? session.fetchedMs + PROBE_INTERVAL_MS : 0);

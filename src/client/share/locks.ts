@@ -43,8 +43,9 @@ interface AcquiredRange {
 const MAX_REASON_LENGTH = 1_000;
 
 /**
- * Extracts the acquired records from a ShareFetch response, whose batches may also contain other records. Acquired
- * offsets without a record are returned as `gaps`. Throws `DecodeError` for a corrupt batch.
+ * Extracts the acquired records from a ShareFetch response. The batches in the response may also contain records that
+ * were not acquired. If an acquired offset has no record, it is returned in `gaps`. Throws `DecodeError` for a corrupt
+ * batch.
  */
 export function acquiredIn(
   place: SharePlace,

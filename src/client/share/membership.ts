@@ -65,8 +65,8 @@ export class ShareMembership {
   }
 
   /**
-   * Sends one heartbeat, and resolves with the delay until the next. It always includes the subscription, so that the
-   * assignment is repeated if a response is lost.
+   * Sends one heartbeat, and resolves with the delay until the next one. Every heartbeat includes the subscription. The
+   * coordinator then repeats the assignment, which helps if an earlier response was lost.
    */
   async #beat(): Promise<number | null> {
     const { groupId, topic, onAssignment, onFailure } = this.#options;

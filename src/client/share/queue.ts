@@ -46,8 +46,8 @@ export class Queue {
   }
 
   /**
-   * Configures the group to start with the existing records and to respect due times. Configs that the group already
-   * sets are kept.
+   * Configures the group to start with the existing records and to respect due times. If the group already has its own
+   * value for a config, that value is kept.
    */
   async prepare(): Promise<void> {
     const resource = { type: ResourceType.GROUP, name: this.#groupId };
@@ -104,8 +104,8 @@ export class Queue {
   }
 
   /**
-   * Sets the group's missing start offsets to the start of each log. This is the fallback for a user who may not change
-   * configs. It needs only a worker's permissions, but the group must have no members.
+   * Sets each missing start offset of the group to the start of the partition's log. This is the fallback for a user
+   * who may not change configs. It needs only a worker's permissions, but the group must have no members.
    */
   async #storeStartOffsets(): Promise<void> {
     const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);
@@ -126,8 +126,8 @@ export class Queue {
   }
 
   /**
-   * Returns each partition's log start and end offsets, and the group's start offset and lag there. The last two are -1
-   * if unknown.
+   * Returns four values for each partition: the log start offset, the log end offset, the group's start offset and the
+   * group's lag. The last two are -1 if unknown.
    */
   async #partitions() {
     const topic = this.#topic;

@@ -1,7 +1,7 @@
 /**
- * The share session of one member at one broker (KIP-932): acquires records, renews their locks and acknowledges them.
- * It sends one request at a time, on its own connection, because the broker releases the records when the connection
- * closes.
+ * The share session of one member at one broker (KIP-932). It acquires records, renews their locks and acknowledges
+ * them. It sends one request at a time. It has its own connection, because the broker releases the records when the
+ * connection closes.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -28,7 +28,7 @@ import {
 interface Lock {
   readonly place: SharePlace;
   expiresMs: number;
-  /** When the lock must be renewed; Infinity after the broker has rejected a renewal. */
+  /** The time at which the lock must be renewed; Infinity after the broker has rejected a renewal. */
   renewalMs: number;
 }
 
@@ -60,7 +60,10 @@ export class ShareSession {
   wanted: ReadonlyMap<string, SharePlace> = new Map();
   /** Whether the last fetch returned no records. */
   isDry = false;
-  /** When the last fetch ended, and when a fetch last returned records, on the monotonic clock. */
+  /**
+   * `fetchedMs` is the time at which the last fetch ended. `acquiredMs` is the last time at which a fetch returned
+   * records. Both use the monotonic clock.
+   */
   fetchedMs = -Infinity;
   acquiredMs = -Infinity;
   /** The back-off of fetches after an error. */
@@ -90,7 +93,7 @@ export class ShareSession {
     return this.#acknowledgements.length > 0;
   }
 
-  /** When the next lock must be renewed, on the monotonic clock. */
+  /** The time at which the next lock must be renewed, on the monotonic clock. */
   get renewalMs(): number {
     let firstMs = Infinity;
     for (const { renewalMs } of this.#locks.values()) firstMs = Math.min(firstMs, renewalMs);
@@ -102,8 +105,8 @@ export class ShareSession {
     const lock = this.#locks.get(delivery);
     const { offset } = delivery;
     this.#locks.delete(delivery);
-    // Drops the acknowledgement if its lock is lost or expired. The broker would reject it, together with the
-    // partition's other acknowledgements.
+    // Drops the acknowledgement if the record's lock is lost or expired. The broker would reject this acknowledgement,
+    // and with it all other acknowledgements for the partition.
     if (lock === undefined || lock.expiresMs < this.#nowMs()) {
       return this.#cluster.options.logger.warn("lost the lock on a record, which may be delivered again", {
         reason: `${keyOf(delivery)} at offset ${offset}`,
@@ -113,15 +116,15 @@ export class ShareSession {
   }
 
   /**
-   * Sends the renewals and acknowledgements that are due, then acquires records if there are `limits`. Temporary errors
-   * are logged. Throws `BrokerError` for a permanent error.
+   * Sends the renewals and acknowledgements that are due. If `limits` is not null, then also acquires records.
+   * Temporary errors are logged. Throws `BrokerError` for a permanent error.
    */
   async exchange(limits: FetchLimits | null): Promise<Delivery[]> {
     const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
-      // Piggybacks the acknowledgements on the fetch only if all their partitions are still wanted, because listing a
-      // partition in a fetch adds it to the session.
+      // Sends the acknowledgements as part of the fetch only if all their partitions are still wanted. Listing an
+      // unwanted partition in a fetch would add it to the session.
       const fitsFetch = limits !== null &&
         this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();
@@ -144,7 +147,7 @@ export class ShareSession {
   async close(): Promise<void> {
     if (this.#epoch !== OPEN_EPOCH) {
       const request = { ...this.#header(), shareSessionEpoch: CLOSE_EPOCH, topics: [] };
-      // Errors are ignored, because closing the connection also ends the session, only later.
+      // Errors are ignored. Closing the connection also ends the session, although a little later.
       await this.#connection?.send(shareAcknowledge, request, { timeoutMs: CLOSE_TIMEOUT_MS }).catch(
         () => {},
       );
@@ -215,8 +218,8 @@ export class ShareSession {
   }
 
   /**
-   * Renews the locks in a separate request. All acknowledgements of one partition in a request fail together, so a
-   * failed renewal would take others with it.
+   * Renews the locks in a separate request. Within one request, all acknowledgements for a partition fail together. So
+   * a failed renewal would also make the other acknowledgements fail.
    */
   async #renew(): Promise<void> {
     const held = [...this.#locks].filter(([, { renewalMs }]) => renewalMs < Infinity);

@@ -42,7 +42,10 @@ export interface WorkerOptions {
   handle(delivery: Delivery): Promise<Outcome>;
 }
 
-/** Upper limit of the option `parallel`. No share group may lock more records than this in one partition. */
+/**
+ * The maximum value of the option `parallel`. A share group can never lock more than this many records in one
+ * partition.
+ */
 export const MAX_PARALLEL = 10_000;
 const LOOKUP_PAUSE_MS = 200;
 const EMPTY_CHECK_PAUSE_MS = 200;
@@ -82,8 +85,7 @@ export class ShareWorker {
   #isEarlyTold = false;
   #mayAcquire: boolean;
   /**
-   * The time at which to call `onWaiting`. It is reset to null when a job starts, and is Infinity once the call was
-   * made.
+   * The time at which to call `onWaiting`. It is set to Infinity after that call, and reset to null when a job starts.
    */
   #tellWaitingMs: number | null = null;
 
@@ -141,8 +143,8 @@ export class ShareWorker {
   }
 
   /**
-   * If this is a record's last allowed delivery, returns a message that says what a release does to it. Returns null if
-   * it can be delivered again.
+   * Returns null if the record can be delivered again. If this is its last allowed delivery, returns a message that
+   * says what happens to the record when it is released.
    */
   endAtLimit({ deliveryCount }: Delivery): string | null {
     if (deliveryCount < this.#queue.deliveryLimit) return null;
@@ -233,7 +235,10 @@ export class ShareWorker {
     });
   }
 
-  /** Gives each assigned partition to the session at its leader. Returns whether all leaders are known. */
+  /**
+   * Adds each assigned partition to the share session with that partition's leader. Returns whether all leaders are
+   * known.
+   */
   #distribute(): boolean {
     const { topic } = this.#options;
     const known = this.#cluster.known(topic);
@@ -286,8 +291,8 @@ export class ShareWorker {
 
   async #stopIfEmpty(): Promise<number> {
     const sessions = [...this.#sessions.values()].filter(({ wanted }) => wanted.size > 0);
-    // The worker must have partitions to count as idle, because only an assignment shows that the group accepts the
-    // member.
+    // The worker counts as idle only if it has partitions. Without an assignment, it is not yet clear that the group
+    // has accepted the member.
     const isIdle = this.#assigned.length > 0 && this.#running === 0 &&
       (!this.#mayAcquire || sessions.every(({ isDry }) => isDry));
     try {

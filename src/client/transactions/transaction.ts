@@ -1,8 +1,10 @@
 /**
- * A transaction of a producer (KIP-98). Partitions are added at its coordinator before the first write, and at the end
- * all records are committed or aborted. Later records belong to the next transaction, until another producer takes over
- * the id. In transaction protocol 2 (KIP-890), the brokers add the partitions. Each transaction then has its own epoch,
- * so a late batch cannot become part of the next transaction.
+ * A transaction of a producer (KIP-98). Before the first write to a partition, the partition is added to the
+ * transaction at the coordinator. At the end, all records are committed or aborted. Later records belong to the next
+ * transaction. This continues until another producer takes over the transactional id.
+ *
+ * In transaction protocol 2 (KIP-890), the brokers add the partitions. Each transaction then has its own epoch, so a
+ * late batch cannot become part of the next transaction.
  */
 
 import { asError } from "../../core/errors.ts";
@@ -35,7 +37,10 @@ const END_VERSION = 5;
  * coordinator will learn about the topic soon.
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
-/** Error codes that are dropped if another partition has a more specific error, the least informative first. */
+/**
+ * Error codes that are ignored if another partition has a more specific error. The least informative code is listed
+ * first.
+ */
 const WEAKER_REASONS = [
   ErrorCode.NONE,
   ErrorCode.OPERATION_NOT_ATTEMPTED,
@@ -179,7 +184,8 @@ export class Transaction {
 
 /**
  * Returns the most informative error code of an AddPartitionsToTxn response, or NONE. For example, an authorization
- * error wins over the OPERATION_NOT_ATTEMPTED that it causes for other partitions.
+ * error for one partition causes OPERATION_NOT_ATTEMPTED for the other partitions. The authorization error is then
+ * returned.
  */
 function reasonIn({ resultsByTopicV3AndBelow = [] }: Decoded<typeof addPartitionsToTxn.response>): number {
   const codes = new Set(

@@ -20,8 +20,8 @@ import { askForTransaction } from "./transactional_id.ts";
  */
 const VERSIONS = { 1: 4, 2: 5 } as const;
 /**
- * The commit is retried after an unknown-topic error, because the group's coordinator may learn about a new topic later
- * than the member that reads it.
+ * The commit is retried after an unknown-topic error. A member may already be reading a new topic before the group's
+ * coordinator has learned about that topic.
  */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 

@@ -19,8 +19,8 @@ export interface TransactionOptions {
    */
   readonly timeoutMs: number;
   /**
-   * The previous identity of this producer. If another producer has taken over the id since then, this producer is
-   * fenced (KIP-360).
+   * The previous identity of this producer. If another producer has taken over the transactional id in the meantime,
+   * this producer is fenced (KIP-360).
    */
   readonly previous?: ProducerIdentity | undefined;
   /** The version of the transaction protocol: 1 by default; 2 needs `transaction.version` 2 (KIP-890). */
@@ -61,8 +61,8 @@ export async function takeTransactionalId(
 }
 
 /**
- * Returns the longest timeout that a broker allows. If this user may not read that config, returns half of the rejected
- * timeout.
+ * Returns the longest transaction timeout that a broker allows. If this user may not read the broker's config, returns
+ * half of the timeout that was rejected.
  */
 async function shorterTimeoutMs(cluster: Cluster, brokerId: number, refusedMs: number): Promise<number> {
   const told = await brokerConfigValue(cluster, brokerId, "transaction.max.timeout.ms").catch(() => null);

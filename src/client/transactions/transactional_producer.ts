@@ -1,8 +1,8 @@
 /**
- * A producer whose records and group offsets are committed atomically (KIP-98, KIP-447), one transaction after the
- * other. A new producer with the same transactional id aborts the open transaction of the previous producer, and fences
- * that producer. The producer needs its own {@link Cluster}: on a shared connection its requests would wait behind the
- * fetches of a consumer.
+ * A producer that commits records and group offsets atomically (KIP-98, KIP-447). It runs one transaction at a time. A
+ * new producer with the same transactional id fences the previous producer and aborts its open transaction. The
+ * producer needs its own {@link Cluster}, because on a shared connection its requests would wait behind the fetches of
+ * a consumer.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -73,8 +73,9 @@ export class TransactionalProducer {
   }
 
   /**
-   * Resolves when the transaction is committed. Throws the first error, after which the caller must {@link abort}. An
-   * `UnreachableError` means that no coordinator responded, so the transaction may still be committed.
+   * Resolves when the transaction is committed. On failure, throws the first error, and the caller must then call
+   * {@link abort}. An `UnreachableError` means that no coordinator responded. In that case the outcome is unknown, and
+   * the transaction may still commit.
    */
   async commit(): Promise<void> {
     assert(this.#isOpen, "a transaction begins before it is committed");

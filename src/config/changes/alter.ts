@@ -47,8 +47,8 @@ export function validateTopicSettings(settings: RequestedSettings): string | nul
 }
 
 /**
- * Validates a group's own configs. Returns the error, or null. `bound` looks up a broker's limit for all groups by a
- * name such as `group.consumer.max.session.timeout.ms`, and returns null for unknown names.
+ * Validates a group's own configs. Returns the error, or null. `bound` looks up a broker config that limits all groups,
+ * such as `group.consumer.max.session.timeout.ms`. For an unknown name, `bound` returns null.
  */
 export function validateGroupSettings(settings: RequestedSettings, bound: Bound): string | null {
   return firstProblem(groupTable, "group", settings) ?? boundsProblem(settings, bound) ??
@@ -113,7 +113,7 @@ export function isInvalidSubscription(settings: RequestedSettings): boolean {
 
 const PER_IP = "max.connections.per.ip";
 const PER_IP_OVERRIDES = "max.connections.per.ip.overrides";
-/** The listener configs that can be set for all brokers at once. */
+/** The per-listener configs that can also be set cluster-wide. */
 const clusterWideOfListeners: ReadonlySet<string> = new Set([
   "max.connection.creation.rate",
   "max.connections",

@@ -22,8 +22,8 @@ const ofJava: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Whether Kafka would accept an entry of the config `match`. An invalid entry must not be stored, because it would stop
- * a Kafka broker that loads it.
+ * Whether Kafka would accept `entry` as an element of the config `match`. An invalid entry must not be stored, because
+ * a Kafka broker would stop when it loads the entry.
  */
 export function isClientMatch(entry: string): boolean {
   const [trait, pattern, ...more] = entry.split("=").map((part) => part.trim());

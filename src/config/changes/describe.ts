@@ -44,8 +44,8 @@ const typeNumbers: Readonly<Record<ConfigType, number>> = {
 };
 
 /**
- * A synonym of a config: one source, such as a broker default, that supplies or could supply its value. Synonyms are
- * listed in order of precedence.
+ * A synonym of a config: one possible source of the config's value, such as a broker default. Synonyms are listed in
+ * order of precedence.
  */
 export interface ConfigSynonym {
   readonly name: string;

@@ -99,7 +99,7 @@ export function atLeastOne(value: ConfigValue): string | null {
   return value === 0 ? "expected at least 1; otherwise no client could connect" : null;
 }
 
-/** Validates connection limits by address: comma-separated `HOST:COUNT` pairs. */
+/** Validates connection limits by address, written as comma-separated `HOST:COUNT` pairs. */
 export function countsOfHosts(value: ConfigValue): string | null {
   const text = String(value).trim();
   const isRight = text === "" || text.split(",").every((entry) => /^\s*\S+:\d{1,10}\s*$/.test(entry));

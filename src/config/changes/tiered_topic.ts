@@ -3,7 +3,10 @@
 import { type TopicConfig, topicTable } from "../table.ts";
 import { parseValue } from "../values.ts";
 
-/** Whether the settings of a topic enable remote storage, even on a node without remote storage. */
+/**
+ * Whether a topic's settings ask for remote storage. The result does not depend on whether this node has remote
+ * storage.
+ */
 export function asksForTiering(settings: ReadonlyMap<string, string | null> | null): boolean {
   const name = "remote.storage.enable";
   const parsed = parseValue(name, topicTable[name], settings?.get(name) ?? "false");

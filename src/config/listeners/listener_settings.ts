@@ -1,4 +1,4 @@
-/** Reads the configs that may be set for one listener, or for one SASL mechanism of it (KIP-103). */
+/** Reads the configs that may be set for one listener, or for one SASL mechanism on a listener (KIP-103). */
 
 import type { BrokerConfig, StaticSettings } from "../broker_config.ts";
 import type { Definition } from "../definition.ts";
@@ -44,7 +44,7 @@ export function listenerSetting<Name extends BrokerConfigName>(
   return ownListenerSetting(config, name, scope) ?? config.get(name);
 }
 
-/** Returns the value that is set specifically for one listener, with its prefix; undefined if there is none. */
+/** Returns the value that is set with one listener's prefix. Returns undefined if there is no such value. */
 export function ownListenerSetting<Name extends BrokerConfigName>(
   config: BrokerConfig,
   name: Name,

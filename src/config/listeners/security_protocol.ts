@@ -15,8 +15,9 @@ export function mappedProtocol(config: BrokerConfig, name: string): SecurityProt
 }
 
 /**
- * The protocol of the listener `name`: its entry in the map, or else the protocol with the same name. All other
- * listeners use PLAINTEXT, like Kafka's CONTROLLER listener when it has no entry in the map.
+ * Returns the protocol of the listener `name` from the protocol map. If the map has no entry and `name` is the name of
+ * a protocol, returns that protocol. All other listeners use PLAINTEXT, as Kafka's CONTROLLER listener does when it has
+ * no entry in the map.
  */
 export function securityProtocolOf(config: BrokerConfig, name: string): SecurityProtocol {
   return mappedProtocol(config, name) ?? securityProtocolNamed(name) ?? "PLAINTEXT";

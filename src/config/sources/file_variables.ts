@@ -36,8 +36,8 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
 
 /**
  * Resolves the variables in a file's settings. Throws {@link UsageError} for a variable that cannot be resolved.
- * Settings that have no effect in Sluice are left as written, so that settings meant for other programs cannot prevent
- * the start.
+ * Settings that have no effect in Sluice are left as written. They may be meant for other programs, and must not
+ * prevent the node from starting.
  */
 export function withVariables(
   entries: ReadonlyMap<string, string>,

@@ -1,6 +1,6 @@
 /**
- * Parses config values from flags, the environment and files, which may be written as `7d` or `10MiB`, with readable
- * errors.
+ * Parses config values from flags, the environment and files. A value may have a unit, as in `7d` or `10MiB`. Error
+ * messages are written for people.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -86,8 +86,8 @@ export function plainValue(name: string, definition: Definition, text: string): 
 const SLIP_LETTERS = 3;
 
 /**
- * Returns the known config that `name` is probably a typo of. Returns null if `name` is known, or is not similar to any
- * known name, since a newer broker may know it.
+ * If `name` is probably a typo of a known config, returns that config's name. Returns null if `name` is known. Also
+ * returns null if `name` is not similar to any known name, because a newer broker may know it.
  */
 export function misspelling(name: string, table: Table): string | null {
   return definitionIn(table, name) === undefined ? nearest(name, Object.keys(table), SLIP_LETTERS) : null;

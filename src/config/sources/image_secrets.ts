@@ -1,6 +1,6 @@
 /**
- * Supports the variables with which Kafka's container images locate key stores and passwords: each names a file in the
- * secrets directory.
+ * Supports the variables that Kafka's container images use to locate key stores and passwords. Each variable names a
+ * file in the secrets directory.
  */
 
 import { savedText } from "../../core/text/text_file.ts";
@@ -17,8 +17,8 @@ const files: Readonly<Record<string, { readonly path?: string; readonly content?
 };
 
 /**
- * Returns the environment with each variable that names a secret file replaced by a variable with that file's path or
- * content. Throws the errors of `readFile`.
+ * Returns the environment with its secret files resolved. Each variable that names a secret file is replaced by another
+ * variable, which holds the file's path or content. Throws the errors of `readFile`.
  */
 export function withImageSecrets(
   environment: Readonly<Record<string, string | undefined>>,

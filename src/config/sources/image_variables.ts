@@ -18,15 +18,18 @@ export interface ImageSettings {
   readonly unknown: readonly string[];
 }
 
-/** Variables of the images that are not configs: they are for the JVM, its logs, and the start script. */
+/** Variables of the images that are not configs. They control the JVM, the JVM's logs and the start script. */
 const forTheImage =
   /^KAFKA_(HEAP_OPTS|OPTS|JMX_|JVM_|GC_|LOG4J_|TOOLS_LOG4J_|VERSION$|HOME$|BASE_DIR$|DEBUG$|MODE$|CLASSPATH|ZOOKEEPER_)/;
-/** Variables that Docker's links and Kubernetes set for a service named kafka. */
+/** Variables that Kubernetes and Docker links set automatically for a service named kafka. */
 const serviceVariable = /^KAFKA_(.+_)?(SERVICE_(HOST|PORT)|PORT)(_.+)?$/;
 /** The variables that set the cluster id in the images apache/kafka, cp-kafka and bitnami/kafka. */
 const clusterIdVariables = ["CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"];
 
-/** Converts `LOG_RETENTION_HOURS` to a config name: one underscore is a dot, two are an underscore, three a hyphen. */
+/**
+ * Converts a variable name such as `LOG_RETENTION_HOURS` to a config name. One underscore becomes a dot, two become an
+ * underscore, and three become a hyphen.
+ */
 function configName(variable: string): string {
   const marks = ["", ".", "_", "-"];
   return variable.toLowerCase().replace(/_{1,3}/g, (underscores) => marks[underscores.length]!);

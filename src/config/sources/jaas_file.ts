@@ -1,4 +1,6 @@
-/** Reads the JAAS file that KAFKA_OPTS names, as Kafka's JVM does, into `sasl.jaas.config` settings. */
+/**
+ * Reads the JAAS file named in KAFKA_OPTS, as Kafka's JVM does. Converts its entries to `sasl.jaas.config` settings.
+ */
 
 import { messageOf } from "../../core/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
@@ -58,8 +60,9 @@ function saslListeners(config: BrokerConfig): string[] {
 }
 
 /**
- * Reads the JAAS settings for the listeners of `config` from the section `LISTENER.KafkaServer`, or else `KafkaServer`.
- * As in Kafka, a `sasl.jaas.config` overrides the file. Unusable entries cause warnings.
+ * Reads the JAAS settings for each listener in `config`. They come from the section `LISTENER.KafkaServer`, or from
+ * `KafkaServer` if that section is missing. As in Kafka, a `sasl.jaas.config` overrides the file. Unusable entries
+ * cause warnings.
  */
 export function jaasFileSettings(
   options: string,

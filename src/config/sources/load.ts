@@ -28,7 +28,7 @@ export interface ConfigSources {
   readonly environment?: Readonly<Record<string, string | undefined>>;
   /** The config file: YAML or Kafka's format. */
   readonly file?: ConfigFile;
-  /** A config file with lower priority, named by SLUICE_CONFIG: the defaults of a container image. */
+  /** The config file that SLUICE_CONFIG names. It has lower priority, and holds the defaults of a container image. */
   readonly defaults?: ConfigFile;
   /** Reads the files that are named in KAFKA_OPTS and in variables of the config file. */
   readonly readFile?: (path: string) => Uint8Array;
@@ -56,8 +56,8 @@ export function environmentName(configName: string): string {
 }
 
 /**
- * Upper limit of unknown names that get a spelling suggestion. A file with more of them is probably not a config file
- * at all.
+ * At most this many unknown names get a spelling suggestion. A file with more unknown names is probably not a config
+ * file at all.
  */
 const MAX_SUGGESTIONS = 20;
 
@@ -141,8 +141,9 @@ class Layers {
   }
 
   /**
-   * Removes earlier synonyms of the added settings, so that the later source wins. For example, a log.retention.hours
-   * flag must override log.retention.ms in the file, although the ms name normally has precedence.
+   * Removes the synonyms that earlier sources have set for the added settings, so that the later source wins. For
+   * example, log.retention.ms normally has precedence over log.retention.hours. But a flag for log.retention.hours must
+   * override log.retention.ms in the file.
    */
   #coverSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
     for (const names of sameMeaning) {
@@ -151,8 +152,8 @@ class Layers {
     }
     if (added.has("node.id")) this.settings.delete("broker.id");
     if (added.has("broker.id")) this.settings.delete("node.id");
-    // Drops an `advertised.listeners` from the defaults file when `listeners` is set later, because it describes the
-    // default listeners.
+    // If a later source sets `listeners`, drops the `advertised.listeners` of the defaults file. That value only fits
+    // the default listeners.
     const advertised = this.settings.get("advertised.listeners");
     if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
       this.settings.delete("advertised.listeners");
@@ -226,8 +227,8 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
 }
 
 /**
- * Returns a predicate for values whose quotes may be intended: a password, or a log directory that already has data
- * under its quoted name.
+ * Returns a predicate that says whether the quotes around a value may be intended. This is the case for a password. It
+ * is also the case for a log directory whose name, including the quotes, is an existing directory with data.
  */
 function mayHaveQuotes({ readFile }: ConfigSources) {
   const hasData = (directory: string) => {

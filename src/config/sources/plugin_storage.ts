@@ -1,6 +1,6 @@
 /**
- * Translates the storage configs of Aiven's tiered storage plugin for Kafka into Sluice's configs. A broker can then
- * reuse the config file of a Kafka with that plugin, without further settings.
+ * Translates the storage configs of Aiven's tiered storage plugin for Kafka into Sluice's configs. A Sluice broker can
+ * then reuse the config file of a Kafka broker that has this plugin, without further settings.
  */
 
 import { UsageError } from "../../core/errors.ts";

@@ -52,8 +52,8 @@ export function parseProperties(text: string): Map<string, string> {
 }
 
 /**
- * Removes shell-style quotes around whole values, which Java would keep. If `mayHaveQuotes` says that the quotes may be
- * intended, as in a password, keeps them and returns a warning.
+ * Removes shell-style quotes around whole values. Java would keep these quotes. If `mayHaveQuotes` says that the quotes
+ * may be intended, as in a password, this function keeps them and returns a warning.
  */
 export function withoutQuotes(
   entries: ReadonlyMap<string, string>,

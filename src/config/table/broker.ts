@@ -21,7 +21,7 @@ import { sluiceConfigs } from "./sluice.ts";
 import { streamsGroupConfigs } from "./streams_group.ts";
 import { transactionConfigs } from "./transaction.ts";
 
-/** The configs of brokers and controllers, by area, in the order the documentation has them. */
+/** The configs of brokers and controllers, grouped by area. The order is the same as in the documentation. */
 export const brokerAreas = {
   "Sluice": sluiceConfigs,
   "HTTP": httpConfigs,

@@ -1,6 +1,6 @@
 /**
- * Topic configs that make the broker check the schemas of records. Confluent's server and Redpanda each have their own
- * names for these configs, with the same meaning.
+ * Topic configs that make the broker check the schemas of records. Confluent's server and Redpanda use different names
+ * for these configs, but the meaning is the same.
  */
 
 import { boolean, choice } from "../definition.ts";

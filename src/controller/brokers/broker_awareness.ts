@@ -1,6 +1,6 @@
 /**
- * Waits until the live brokers have received a committed change. A client that has created a topic may request it from
- * any broker next. A broker without the change would respond that the topic does not exist.
+ * Waits until the live brokers have received a committed change. For example, after a client has created a topic, it
+ * may ask any broker about that topic. A broker that lacks the change would respond that the topic does not exist.
  */
 
 import type { ControllerContext } from "../context.ts";
@@ -18,7 +18,7 @@ export async function untilBrokersKnow({ quorum, platform }: ControllerContext):
     const known = new Map([...voters, ...observers].map(({ id, highWatermark }) => [id, highWatermark]));
     return [...image.brokers.values()].some(({ id, fenced }) => {
       const highWatermark = known.get(id) ?? -1;
-      // A broker that has not fetched from this leader yet, or does not report its offset, is not waited for.
+      // Does not wait for a broker that has not fetched from this leader yet, or that does not report its offset.
       return !fenced && highWatermark >= 0 && highWatermark <= image.offset;
     });
   };

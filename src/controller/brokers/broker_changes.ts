@@ -15,7 +15,10 @@ import { cancelReassignment } from "../partitions/reassignment.ts";
 interface BrokerEvent {
   /** A broker that leaves every ISR and loses all its leaderships. */
   readonly removed?: NodeId;
-  /** Whether the removed broker is gone permanently. If so, reassignments that add replicas to it are cancelled. */
+  /**
+   * Whether the removed broker is gone permanently. If so, all reassignments that would add a replica on that broker
+   * are cancelled.
+   */
   readonly unregistered?: boolean;
   /** A broker that may become a leader again. */
   readonly added?: NodeId;
@@ -64,11 +67,12 @@ export function beginControlledShutdown(view: ClusterView, broker: BrokerImage):
 }
 
 /**
- * Returns the records that move leaderships away from a stopping broker, for the partitions that no longer need it.
+ * Returns the records that move leaderships away from a stopping broker. This covers only the partitions that no longer
+ * need the broker.
  *
- * The broker stays in the ISR until it is fenced, and fencing waits for a heartbeat from each new leader. This is
- * because a new leader may just have lost power, and then only the stopping broker has all records. Kafka removes the
- * broker from the ISR at once, and loses these records.
+ * The broker stays in the ISR until it is fenced, and it is fenced only after each new leader has sent a heartbeat. The
+ * reason is that a new leader may just have lost power. In that case only the stopping broker has all records. Kafka
+ * removes the broker from the ISR at once, and loses these records.
  */
 export function leavePartitions(view: ClusterView, { id }: BrokerImage): MetadataRecordDraft[] {
   return partitionChanges(
@@ -80,8 +84,8 @@ export function leavePartitions(view: ClusterView, { id }: BrokerImage): Metadat
 
 /**
  * Returns whether a stopping broker may leave the ISR of a partition. The broker must wait if the ISR would drop below
- * min.insync.replicas while other replicas are still catching up, as in a rolling restart. Kafka does not wait, so
- * there producers with acks=all must retry until the other replicas are back.
+ * min.insync.replicas while other replicas are still catching up, as in a rolling restart. Kafka does not wait. So in
+ * Kafka, producers with acks=all must retry until the other replicas are back.
  */
 function canDoWithout(view: ClusterView, topic: TopicImage, partition: PartitionImage, id: NodeId): boolean {
   const { isr, replicas, leader } = partition;
@@ -110,8 +114,8 @@ export interface Successor {
 }
 
 /**
- * Handles the registration of a broker's new process: the previous process stops being a leader or follower. Replicas
- * in a directory that is now missing count as lost, no matter how the previous process ended.
+ * Handles the registration of a broker's new process. The previous process stops being a leader or follower. If a log
+ * directory is now missing, its replicas count as lost, even if the previous process stopped cleanly.
  */
 export function replaceIncarnation(
   view: ClusterView,
@@ -222,7 +226,8 @@ function partitionChangeFor(
   const cancelled = unregistered === true && partition.addingReplicas.includes(removed!)
     ? cancelReassignment(partition)
     : {};
-  // When only added replicas are in sync, cancelling would delete the records: an operator must decide.
+  // Does not cancel the reassignment if only the added replicas are in sync. Cancelling would delete their records, so
+  // an operator must decide.
   const target = cancelled.isr?.length === 0 ? {} : cancelled;
   return partitionChange(partition, {
     ...target,

@@ -10,8 +10,8 @@ interface Session {
   readonly epoch: number;
   lastContactMs: number;
   /**
-   * Whether the registered process has sent a request to this controller. If so, another process with its id is
-   * refused until the session times out.
+   * Whether the registered process has sent a request to this controller. If so, the controller refuses any other
+   * process with the same broker id until the session times out.
    */
   isSeen: boolean;
   fenced: boolean;
@@ -32,8 +32,8 @@ export interface HeartbeatState {
   readonly fenced: boolean;
   readonly metadataOffset: number;
   /**
-   * The end offset of the metadata log when the broker's leaderships were moved away; -1 when the broker is not
-   * stopping.
+   * The end offset that the metadata log had when the broker's leaderships were moved away. It is -1 if the broker is
+   * not stopping.
    */
   readonly shutdownOffset: number;
 }
@@ -128,7 +128,8 @@ export class BrokerHeartbeats {
   }
 
   /**
-   * Extends all sessions by `durationMs`, a period in which the controller was paused and could not receive heartbeats.
+   * Extends all sessions by `durationMs`. Called after the controller was paused for that long and could not receive
+   * heartbeats.
    */
   forgive(durationMs: number, nowMs: number): void {
     for (const session of this.#sessions.values()) {
@@ -164,8 +165,8 @@ export class BrokerHeartbeats {
   }
 
   /**
-   * Returns whether all other unfenced brokers have applied the records that moved the leaderships away from the
-   * stopping broker `id`.
+   * Returns whether all other unfenced brokers know that the stopping broker `id` has given up its leaderships. They
+   * know this once they have applied the corresponding records.
    */
   othersKnowOfShutdown(id: NodeId): boolean {
     const shutdownOffset = this.#sessions.get(id)?.shutdownOffset ?? -1;

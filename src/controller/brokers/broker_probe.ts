@@ -1,9 +1,10 @@
 /**
  * Detects quickly that the process of a registered broker has ended, by connecting to its port.
  *
- * Kafka waits for the session timeout of a killed broker, nine seconds by default. But the broker's machine refuses
- * connections to the port at once. So the controller fences a broker as soon as a connection is refused. Any other
- * result proves nothing, and the session timeout applies (KIP-631).
+ * When a broker is killed, Kafka waits for its session timeout, which is nine seconds by default. But the broker's
+ * machine starts to refuse connections to the port at once. So this controller fences a broker as soon as a connection
+ * is refused. Any other result of the connection attempt proves nothing, and the session timeout then applies
+ * (KIP-631).
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -85,8 +86,8 @@ export class BrokerProbes {
 
   /**
    * Decides whether a new process (`rival`) may replace a connected broker that has the same address and directories.
-   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. Heartbeats are checked
-   * too, because after a network failure the controller may never see the connection close.
+   * Resolves to true if the old connection closes, or if the old process misses its heartbeats. The second condition is
+   * needed because, after a network failure, the controller may never notice that the connection has closed.
    */
   async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
     const { platform: { clock, timers }, heartbeats, config } = this.#controller;

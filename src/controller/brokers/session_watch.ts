@@ -43,8 +43,8 @@ export class SessionWatch {
     const { heartbeats, platform: { clock } } = this.#controller;
     const nowMs = clock.monotonicMs();
     const lateMs = nowMs - this.#dueMs;
-    // Does not count the time during which this process was paused (a sleeping laptop), because no heartbeat could
-    // arrive then.
+    // Does not count the time during which this process was paused, for example while a laptop was asleep. No heartbeat
+    // could arrive during that time.
     if (lateMs > this.#sessionTimeoutMs / CHECKS_PER_SESSION) heartbeats.forgive(lateMs, nowMs);
     // A late heartbeat may mean that the process has ended; a probe finds out before the session times out.
     for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.suspect(id);

@@ -17,7 +17,7 @@ export class VanishedBrokers {
   readonly #controller: ControllerContext;
   readonly #silenceMs: number;
   #unreachable: ReadonlySet<NodeId> = new Set();
-  /** When this controller became the active one; Infinity while it is not. */
+  /** The time at which this controller became active; Infinity while it is not active. */
   #activeMs = Infinity;
   /** The previous quorum leader, if the other voters replaced it because it was unreachable. */
   #formerLeader: NodeId | null = null;
@@ -39,7 +39,10 @@ export class VanishedBrokers {
     this.#timer?.cancel();
   }
 
-  /** Sets the nodes that a majority of the other nodes currently report as unreachable. */
+  /**
+   * Stores the set of unreachable nodes. A node is in this set if a majority of the other nodes currently report it as
+   * unreachable.
+   */
   setUnreachable(ids: ReadonlySet<NodeId>): void {
     this.#unreachable = ids;
     this.#check();
@@ -72,8 +75,9 @@ export class VanishedBrokers {
       if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
     }
     if (heardMs >= 0) return heardMs + this.#silenceMs;
-    // This controller has no request from the broker yet. Allow twice the usual silence, because a live broker may
-    // first try the previous leader. The unreachable previous leader itself is fenced at once.
+    // This controller has not received a request from the broker yet. The broker gets twice the usual time, because a
+    // live broker may first try to reach the previous leader. However, if the broker is itself the unreachable previous
+    // leader, it is fenced at once.
     return broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs;
   }
 

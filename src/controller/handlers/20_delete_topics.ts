@@ -80,8 +80,8 @@ function targetOf(image: MetadataImage, { name, topicId }: Wanted): TopicImage |
 }
 
 /**
- * The error for a client that may not delete a topic; null if it may. A client without permission to describe the topic
- * must not learn the name that belongs to an id, or whether the topic exists.
+ * Returns the error for a client that may not delete a topic, or null if the client may delete it. If the client may
+ * not describe the topic either, the error must not reveal whether the topic exists, or which name belongs to an id.
  */
 function unauthorized(
   access: Access,

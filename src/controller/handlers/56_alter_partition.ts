@@ -1,7 +1,7 @@
 /**
- * AlterPartition (56), versions 2 and 3: the leader of a partition changes its ISR (KIP-497). From version 3 the
- * request includes each replica's broker epoch. This keeps a restarted replica from joining the ISR because it was in
- * sync before the restart (KIP-903).
+ * AlterPartition (56), versions 2 and 3: the leader of a partition changes its ISR (KIP-497). From version 3, the
+ * request includes each replica's broker epoch (KIP-903). Without the epoch, a restarted replica could join the ISR
+ * based on the progress that it had before the restart.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -125,8 +125,8 @@ function isrProblem(
   // A broker in controlled shutdown may not join the ISR, but may stay in it until it is fenced.
   const mayBeIn = (id: NodeId) =>
     view.isActive(id) || (before.isr.includes(id) && view.image.brokers.get(id)?.fenced === false);
-  // A replica may not join the ISR if its log directory is unknown or nearly full. With an unknown directory it cannot
-  // lead, yet a reassignment could leave it as the only in-sync replica.
+  // A replica may not join the ISR if its log directory is unknown or nearly full. A replica with an unknown directory
+  // cannot lead. If it joined, a reassignment could leave it as the only in-sync replica.
   const mayJoin = (id: NodeId) => view.isOnline(id, before) && !view.isFull(id, before);
   const isEligible = ({ brokerId, brokerEpoch }: IsrMember) =>
     mayBeIn(brokerId as NodeId) &&

@@ -1,6 +1,6 @@
 /**
- * FetchSnapshot (59), versions 0 and 1: a part of a snapshot, for replicas whose next offset is no longer in the log
- * (KIP-630).
+ * FetchSnapshot (59), versions 0 and 1: returns a part of a snapshot (KIP-630). A replica needs the snapshot if its
+ * next offset is no longer in the log.
  */
 
 import type { LeaderEpoch, Offset } from "../../core/ids.ts";

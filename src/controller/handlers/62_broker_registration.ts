@@ -1,6 +1,6 @@
 /**
- * BrokerRegistration (62), versions 0 to 4: registers a broker process, which starts fenced and has a random
- * incarnation id (KIP-631). The broker epoch is the offset of the registration record.
+ * BrokerRegistration (62), versions 0 to 4: registers a broker process (KIP-631). The process starts fenced and has a
+ * random incarnation id. The broker epoch is the offset of the registration record.
  *
  * A second process with the same broker id is rejected while the first one is alive. Unlike Kafka, Sluice checks
  * whether the first process is really alive. So after kill -9 a node can register again at once, without waiting for
@@ -68,8 +68,8 @@ async function register(
     await untilOthersAreKnown(controller, request, { connection, untilMs });
     const predecessor = await examinePredecessor(controller, request, connection);
     const outcome = await controller.write<number | null>((at) => {
-      // Rejects the request if its connection has closed. The sender may have exited, and must not replace a newer
-      // process.
+      // Rejects the request if its connection has closed. The sender may have exited, and its late request must not
+      // replace the registration of a newer process.
       if (connection.closed) {
         return refuse(
           ErrorCode.DUPLICATE_BROKER_REGISTRATION,
@@ -101,8 +101,8 @@ const CHECK_INTERVAL_MS = 10;
 /**
  * Delays the registration of a cleanly restarted broker until a newly active controller knows which brokers are alive.
  *
- * Registration briefly removes the broker's replicas from the ISR. If the other in-sync replicas are on dead brokers,
- * only this broker has all records, and the controller must not lose that fact.
+ * Registration briefly removes the broker's replicas from the ISR. If all other in-sync replicas are on dead brokers,
+ * only the restarted broker has all records. The controller must know this before it changes the ISR.
  */
 async function untilOthersAreKnown(
   controller: ControllerContext,
@@ -151,11 +151,11 @@ function inherited({ config }: ControllerContext, before: BrokerImage, request: 
 /**
  * Checks whether the previously registered process of a broker has ended.
  *
- * A running process locks its log directory and occupies its address. So if the old heartbeat connection is closed, a
- * new process with the same directory or address proves that the old process has ended.
+ * A running process locks its log directory and occupies its address. So the old process has certainly ended if its
+ * heartbeat connection is closed and the new process has the same directory or address.
  *
- * If that connection still looks open, the request may be a delayed one from an even older process. Then both directory
- * and address must match, and the old process must also miss heartbeats.
+ * If the old connection still looks open, the registration may be a delayed request from an even older process. More
+ * proof is then needed: both directory and address must match, and the old process must also miss heartbeats.
  *
  * Without such proof, the controller probes the old address.
  */
@@ -206,8 +206,8 @@ function registrationRecords(
     );
   }
   const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
-  // Updates the partitions for every new process, even if the broker was unregistered. Such a broker may still be an
-  // eligible leader, and may have lost records since.
+  // Updates the partitions for every new process, even if the broker was unregistered. An unregistered broker may still
+  // be an eligible leader, and it may have lost records in the meantime.
   const replaced = isSameProcess ? [] : [
     ...letIn(image, request.brokerId),
     ...replaceIncarnation(view, request.brokerId as NodeId, { stoppedCleanly, logDirs: request.logDirs }),
@@ -235,11 +235,11 @@ function registrationRecords(
 }
 
 /**
- * Returns whether a restarted broker still has all its records, given the epoch of its last clean shutdown
- * (`previousEpoch`).
+ * Returns whether a restarted broker still has all its records. `previousEpoch` is the broker epoch of its last clean
+ * shutdown, and must match the registered epoch.
  *
- * `inheritedEpoch` also counts, because the registered process may have ended before it learned its own epoch. That
- * process was never active, so it added no records.
+ * A match with `inheritedEpoch` is also enough. In that case the registered process ended before it learned its own
+ * epoch. That process was never active, so it added no records.
  */
 function hasEverything({ epoch, inheritedEpoch }: BrokerImage, previousEpoch: number): boolean {
   return previousEpoch >= 0 && (previousEpoch === epoch || previousEpoch === inheritedEpoch);

@@ -1,7 +1,7 @@
 /**
- * BrokerHeartbeat (63), versions 0 to 2: keeps a broker's session alive, unfences a broker that has applied its own
- * registration, and lets a broker stop once it leads nothing (KIP-631). It also reports failed directories (KIP-858)
- * and cordoned ones (KIP-1066).
+ * BrokerHeartbeat (63), versions 0 to 2: keeps a broker's session alive (KIP-631). The controller unfences a broker
+ * once the broker has applied its own registration. It lets a broker stop once the broker leads no partitions. A
+ * heartbeat also reports failed directories (KIP-858) and cordoned directories (KIP-1066).
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -58,8 +58,8 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
 }
 
 /**
- * Fast path for heartbeats that change nothing, which is most of them. Responds from the committed metadata without
- * entering the controller's write queue. Returns null if the heartbeat needs the normal path.
+ * Fast path for heartbeats that change nothing; most heartbeats are of this kind. Responds from the committed metadata
+ * without entering the controller's write queue. Returns null if the heartbeat needs the normal path.
  */
 function answerQuickly(
   { quorum, heartbeats, platform, isActive }: ControllerContext,
@@ -96,7 +96,8 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
   } else if (after === "stopping" && !mustWait) records.push(...leavePartitions(view, broker));
   const cordoned = view.metadataVersion >= MetadataVersion.V4_3_IV0 ? cordonChange(broker, request) : null;
   if (cordoned !== null) records.push(cordoned);
-  // Records full disks only if this heartbeat changes nothing else. Otherwise the next heartbeat records them.
+  // Writes the records for full disks only if this heartbeat changes nothing else. If it does, they are left for the
+  // next heartbeat.
   if (records.length === 0 && after === "unfenced") records.push(...fullChanges(at, broker, request));
   controller.heartbeats.noteSlow(broker.id, request.slowLogDirs);
   if (records.length === 0 && after === "unfenced") {
@@ -124,9 +125,9 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
 }
 
 /**
- * Whether a broker wants to stop before this controller knows which other brokers are alive. Stopping then is unsafe: a
- * broker that lost power while there was no controller still counts as in sync, and may lack records that only the
- * stopping broker has.
+ * Whether a broker wants to stop before this controller knows which other brokers are alive. Stopping at that point is
+ * unsafe. Another broker may have lost power while there was no controller. That broker still counts as in sync, but
+ * may lack records that only the stopping broker has.
  */
 function isTooEarlyToStop(
   { heartbeats }: ControllerContext,

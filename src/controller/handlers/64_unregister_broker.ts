@@ -1,8 +1,9 @@
 /**
  * UnregisterBroker (64), version 0: removes the registration of a broker; its replicas stay offline (KIP-631).
  *
- * The broker may register again at its next start, unless the request sets `staysOut`. Such a request fails while the
- * broker holds a replica of a partition that has a leader, for example one assigned after the broker was drained.
+ * The broker may register again at its next start, unless the request sets `staysOut`. A request with `staysOut` fails
+ * if the broker still has a replica of any partition that has a leader. For example, such a replica may have been
+ * assigned after the broker was drained.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -38,7 +39,7 @@ export function unregisterBrokerHandler(controller: ControllerContext): Handler 
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
 }
 
-/** Finds a partition that has both a leader and a replica on this broker. Returns its name, or null. */
+/** Finds a partition that has a replica on this broker and is not leaderless. Returns the partition's name, or null. */
 function ledPartitionOn({ topics }: MetadataImage, id: NodeId): string | null {
   for (const { name, partitions } of topics.byName.values()) {
     const index = partitions.findIndex(({ leader, replicas }) => leader >= 0 && replicas.includes(id));

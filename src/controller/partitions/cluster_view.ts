@@ -117,7 +117,7 @@ export class ClusterView {
     return text === undefined ? this.#config.get(name) : text === "true";
   }
 
-  /** Calls `change` for each partition of the cluster and collects the records that it returns, at most `max`. */
+  /** Calls `change` for each partition of the cluster, and collects up to `max` of the returned records. */
   changes(
     change: (partition: PartitionImage, topic: TopicImage, partitionId: number) => MetadataRecordDraft | null,
     max = Infinity,

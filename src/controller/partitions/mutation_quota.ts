@@ -1,7 +1,7 @@
 /**
- * The controller mutation quota, which limits how fast a client creates and deletes partitions (KIP-599). Over the
- * quota, newer clients get THROTTLING_QUOTA_EXCEEDED. Older clients do not know this error, so they are served first
- * and throttled afterwards.
+ * The controller mutation quota, which limits how fast a client creates and deletes partitions (KIP-599). A newer
+ * client that exceeds the quota gets THROTTLING_QUOTA_EXCEEDED. Older clients do not know this error, so their request
+ * is executed and they are throttled afterwards.
  */
 
 import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";

@@ -77,7 +77,10 @@ export function* newPartitions(
 interface AssignmentRules {
   /** The number of replicas that the other partitions have. */
   readonly replicationFactor?: number;
-  /** The replicas that the partition has now. Unlike in Kafka they may stay on a cordoned broker (KIP-1066). */
+  /**
+   * The replicas that the partition has now. These replicas may stay on a cordoned broker (KIP-1066), which Kafka does
+   * not allow.
+   */
   readonly current?: readonly number[];
 }
 

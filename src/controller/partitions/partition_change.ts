@@ -1,7 +1,7 @@
 /**
- * The rules for changes of a partition: its leader, its ISR and its eligible leaders. Pure: every change of leader,
- * ISR or replicas goes through {@link PartitionChange}, so that the rules always apply. KIP-497 (ISR by the
- * controller), KIP-704 (leader recovery state), KIP-966 (eligible leader replicas), KIP-455 (reassignment).
+ * The rules for changes to a partition's leader, ISR and eligible leaders. The code has no side effects. Every change
+ * of leader, ISR or replicas goes through {@link PartitionChange}, so that the rules always apply. See KIP-497 (ISR by
+ * the controller), KIP-704 (leader recovery state), KIP-966 (eligible leader replicas) and KIP-455 (reassignment).
  */
 
 import { NO_NODE, type NodeId, type Uuid } from "../../core/ids.ts";
@@ -16,7 +16,7 @@ export type Election =
   | "online"
   /** Like "online", but prefers the first replica even over the current leader. */
   | "preferred"
-  /** Also elects a replica that may lack acknowledged records, when there is no other. */
+  /** If no replica has every acknowledged record, also elects a replica that may lack some of them. */
   | "unclean";
 
 /** The cluster and topic information needed to change a partition. */
@@ -117,8 +117,8 @@ class PartitionChange {
   }
 
   /**
-   * Updates the eligible leader replicas (KIP-966). When the ISR is below min.insync.replicas, nothing is committed, so
-   * a replica that leaves it keeps every acknowledged record and may still lead.
+   * Updates the eligible leader replicas (KIP-966). Nothing is committed while the ISR is smaller than
+   * min.insync.replicas. So a replica that leaves such an ISR still has every acknowledged record, and may still lead.
    */
   #trackElr(): void {
     if (!this.#context.isElrEnabled) return;
@@ -145,7 +145,7 @@ class PartitionChange {
       if (this.#before.leaderRecoveryState !== RECOVERING) record.leaderRecoveryState = RECOVERING;
     } else if (leader !== NO_NODE && !this.#isr.includes(leader)) {
       this.#isr = [leader];
-      // If the leader alone is enough to commit records, the other replicas are no longer eligible.
+      // If min.insync.replicas lets the leader commit records on its own, the other replicas are no longer eligible.
       this.#elr = this.#hasEnoughInSync ? [] : without(this.#elr, [leader]);
     }
   }
@@ -178,8 +178,8 @@ class PartitionChange {
   }
 
   /**
-   * Returns the last known leader if it may lead and both the ISR and the ELR are empty. No replica is then certain to
-   * have all records, and the last leader is the best choice (KIP-966).
+   * Returns the last known leader, if both the ISR and the ELR are empty and that broker may lead. In this situation no
+   * replica is certain to have all records, and the last leader is the best choice (KIP-966).
    */
   #lastKnownLeader(): NodeId | undefined {
     const [only, ...more] = this.#before.lastKnownElr;
@@ -190,15 +190,15 @@ class PartitionChange {
   }
 
   #setIsr(record: ChangeFields): void {
-    // Without ELR the last member stays in the ISR of a leaderless partition, so that it can lead again.
+    // Without ELR, the last in-sync replica stays in the ISR of a leaderless partition, so that it can lead again.
     if (this.#isr.length === 0 && !this.#context.isElrEnabled) return;
     if (!isSameList(this.#isr, this.#before.isr)) record.isr = this.#isr;
   }
 
   /**
-   * Bumps the leader epoch when replicas change. The leader and clients must learn about removed replicas (KIP-455)
-   * and, before 3.6, about a smaller ISR. Also, the leader must not use the old position of a replica whose log was
-   * lost.
+   * Bumps the leader epoch in three cases. First, if replicas were removed, because the leader and clients must learn
+   * about that (KIP-455). Second, if the ISR shrank and the metadata version is below 3.6, for the same reason. Third,
+   * if a replica's log was lost, because the leader must not use that replica's old position.
    */
   #bumpEpochOfChangedReplicas(record: ChangeFields): void {
     if (record.leader !== undefined) return;
@@ -221,8 +221,8 @@ class PartitionChange {
 
   /**
    * Remembers the last leader when the ISR becomes empty, and forgets it when there is a leader again. If the partition
-   * had no leader, remembers the last in-sync replica instead. Kafka remembers no replica in that case, so after a
-   * power cut of all machines only an administrator can bring the partition back.
+   * already had no leader, remembers the last in-sync replica instead. Kafka remembers no replica in that case. So in
+   * Kafka, after all machines have lost power, only an administrator can bring the partition back.
    */
   #lastKnownElr(record: ChangeFields): readonly NodeId[] {
     const before = this.#before;

@@ -1,6 +1,6 @@
 /**
  * Reassigns the replicas of a partition (KIP-455). The partition first has both the old and the new replicas, and then
- * only the new ones. Pure.
+ * only the new ones. The code has no side effects.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -12,10 +12,10 @@ export function isReassigning(partition: PartitionImage): boolean {
 }
 
 /**
- * Builds the change that starts a reassignment to `replicas`, replacing any running reassignment.
+ * Builds the change that starts a reassignment to `replicas`. Any running reassignment is replaced.
  *
- * Replicas added by the replaced reassignment may be the only ones with all records. So those in the ISR, the ELR or
- * the last known ELR are kept until the new replicas are in sync.
+ * The replicas that the replaced reassignment added may be the only ones with all records. So if such a replica is in
+ * the ISR, the ELR or the last known ELR, it is kept until the new replicas are in sync.
  */
 export function startReassignment(partition: PartitionImage, replicas: readonly NodeId[]): PartitionTarget {
   const { addingReplicas, isr, elr, lastKnownElr } = partition;

@@ -1,4 +1,4 @@
-/** Decides what CreateTopics creates: all checks of one topic, its placement and its records. */
+/** Plans the creation of one topic for CreateTopics: runs all checks, places the replicas and builds the records. */
 
 import { describeTopic } from "../../config/changes/describe.ts";
 import { validateTopicSettings } from "../../config/changes/alter.ts";
@@ -43,7 +43,10 @@ export interface TopicCreation {
 export class TopicCreations {
   readonly #context: CreationContext;
   readonly #names = new Set<string>();
-  /** Topic names keyed by their form in metric names, where '.' and '_' collide. Built on first use. */
+  /**
+   * Maps the form that a topic name has in metric names to the topic name. In that form, '.' and '_' are the same
+   * character. Built on first use.
+   */
   #byCollisionKey: Map<string, string> | null = null;
   #partitionCount = 0;
   /** The config list returned for topics that set no configs of their own. Built on first use. */

@@ -1,7 +1,7 @@
 /**
- * Adds the missing replicas of internal topics. These topics are created on first use, with at most one replica for
- * each broker that exists then. Without this task, a cluster that started with one broker would lose all groups if it
- * lost that broker, even after it has grown.
+ * Adds the missing replicas of internal topics. These topics are created on first use, and get at most one replica per
+ * broker that exists at that time. So a cluster that started with one broker has them only on that broker. Without this
+ * task, losing that broker would lose all groups, even after the cluster has grown.
  */
 
 import { replicaPlaces } from "../../metadata/machines.ts";

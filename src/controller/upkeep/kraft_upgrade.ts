@@ -1,7 +1,8 @@
 /**
  * Upgrades a quorum that was started with a fixed list of voters (`controller.quorum.voters`) to kraft.version 1, so
- * that its voters can change (KIP-853). In Kafka an administrator must request this, and until then no controller can
- * be added or replaced. Here the active controller does it as soon as every voter supports it.
+ * that its voters can change (KIP-853). In Kafka, an administrator must request the upgrade, and until then no
+ * controller can be added or replaced. In Sluice, the active controller upgrades as soon as every voter supports the
+ * new version.
  */
 
 import { KRAFT_VERSION } from "../../metadata/features.ts";

@@ -24,8 +24,8 @@ const PAUSE_MS = 100;
 /** How long to wait for the partition loads: slightly more than one heartbeat interval. */
 const LOADS_TIMEOUT_MS = 3_000;
 /**
- * The maximum number of moves started in one write. It limits moves that only reorder replicas, which copy no data and
- * have no other limit.
+ * The maximum number of moves started in one write. This limit exists for moves that only reorder replicas. Such moves
+ * copy no data, so no other limit applies to them.
  */
 const MAX_REORDERED = 1_000;
 
@@ -132,8 +132,8 @@ export class Rebalancer implements UpkeepTask {
   }
 
   /**
-   * Whether a broker has joined or left, perhaps before this controller became active. The signs are a broker without
-   * replicas, or replicas on an unregistered broker.
+   * Whether a broker has joined or left, perhaps before this controller became active. A broker without replicas
+   * indicates a join. Replicas on an unregistered broker indicate that a broker has left.
    */
   #hasReason(): boolean {
     if (this.#isWanted) return true;

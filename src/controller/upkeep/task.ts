@@ -11,7 +11,10 @@ export interface UpkeepTask {
    * changes.
    */
   intervalMs(): number;
-  /** The delay in milliseconds of the first run after the controller becomes active, if shorter than the interval. */
+  /**
+   * The delay before the first run after the controller becomes active, in milliseconds. It is used only if it is
+   * shorter than the interval.
+   */
   readonly firstMs?: number;
   /**
    * Returns the delay from a change to the next run, in milliseconds, or null if the change is irrelevant. Each further

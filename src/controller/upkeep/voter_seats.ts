@@ -1,6 +1,6 @@
 /**
- * Replaces a quorum voter that has been silent for `controller.seat.timeout.ms` with another controller. Otherwise one
- * more failure could stop the cluster, even though spare nodes could vote.
+ * If a quorum voter has been silent for `controller.seat.timeout.ms`, replaces it with another controller. Otherwise
+ * one more failure could stop the cluster, even though spare nodes could vote.
  *
  * This applies only when controllers become voters automatically; a configured voter list never changes. A replaced
  * voter that comes back becomes an ordinary observer.
@@ -22,7 +22,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 export class VoterSeats implements UpkeepTask {
   readonly firstMs = 0;
   readonly #controller: ControllerContext;
-  /** The epoch in which this controller leads, and since when. */
+  /** The epoch in which this controller leads, and the time at which it started to lead. */
   #term = { epoch: -1, sinceMs: 0 };
 
   constructor(controller: ControllerContext) {
@@ -49,8 +49,8 @@ export class VoterSeats implements UpkeepTask {
     const { voters, observers } = quorum.describe();
     const silent = voters.find((one) => this.#isSilent(one, nowMs));
     if (silent === undefined) return null;
-    // With an even number of voters, the silent voter can be removed before a replacement joins: one voter fewer
-    // tolerates just as many failures.
+    // If the number of voters is even, the silent voter can be removed before a replacement joins. The quorum tolerates
+    // just as many failures with one voter fewer.
     const isSpare = voters.length % 2 === 0;
     const heir = isSpare ? undefined : observers.find((one) => this.#mayVote(one, nowMs));
     if (!isSpare && (heir === undefined || !await this.#seat(heir))) return null;

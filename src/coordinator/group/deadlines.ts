@@ -1,5 +1,5 @@
 /**
- * Manages many deadlines that rarely expire, because every heartbeat extends a session. Extending a deadline writes
+ * Manages many deadlines. They rarely expire, because every heartbeat extends a session. Extending a deadline writes
  * only one field. The heap is updated later, when the old due time arrives.
  */
 
@@ -8,11 +8,11 @@ import { Heap } from "../../core/collections/heap.ts";
 /** A one-shot timer whose due time can change. Armed and disarmed through {@link Deadlines}. */
 export class Deadline<T> {
   readonly what: T;
-  /** When it is due, in milliseconds; Infinity while disarmed. */
+  /** The due time in milliseconds; Infinity while the deadline is disarmed. */
   dueMs = Infinity;
   /**
-   * The time under which this deadline is queued in the heap. Never later than `dueMs` while armed; Infinity when it is
-   * not in the heap.
+   * The time by which the heap sorts this deadline. While the deadline is armed, this time is never later than `dueMs`.
+   * It is Infinity if the deadline is not in the heap.
    */
   queuedMs = Infinity;
 
@@ -28,7 +28,7 @@ interface Entry<T> {
   readonly deadline: Deadline<T>;
 }
 
-/** The heap is cleaned of outdated entries only when it is larger than this. */
+/** Outdated entries are removed only when the heap has more than this many entries. */
 const MIN_TIDY_ENTRIES = 1024;
 
 export class Deadlines<T> {
@@ -45,7 +45,7 @@ export class Deadlines<T> {
     return this.#heap.size;
   }
 
-  /** Sets when `deadline` is due, whether or not it was armed before. */
+  /** Sets the due time of `deadline`. The deadline may already be armed. */
   arm(deadline: Deadline<T>, dueMs: number): void {
     if (deadline.dueMs === Infinity) this.#armed++;
     deadline.dueMs = dueMs;

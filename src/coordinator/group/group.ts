@@ -1,6 +1,6 @@
 /**
- * The interface of a group of any type. Retention and the requests that apply to every type (ListGroups, DeleteGroups,
- * the offset requests) use only this interface. Type-specific member requests look up their group by type, with
+ * The interface that groups of all types share. Retention uses only this interface. So do the requests that apply to
+ * every type: ListGroups, DeleteGroups and the offset requests. Requests for one type of group find their group with
  * `GroupShardState.groupOf`.
  */
 
@@ -11,7 +11,7 @@ import type { KeptGroup } from "./kept_groups.ts";
 import type { ShareGroup } from "./share/share_group.ts";
 import type { GroupRecord, GroupState, OffsetFetchGroup, RequestOf } from "./types.ts";
 
-/** The class of each type of group, by the name that ListGroups shows. */
+/** Maps each group type, as ListGroups names it, to its class. */
 export interface GroupTypes {
   classic: ClassicGroup;
   consumer: ConsumerGroup;

@@ -145,7 +145,9 @@ export class GroupShard {
     return this.#state.groups.size;
   }
 
-  /** Groups of an unsupported type. They are kept for a release that supports them. */
+  /**
+   * The groups whose type is not supported. They are kept so that a release with support for that type can use them.
+   */
   get keptGroups(): Iterable<Pick<KeptGroup, "groupId" | "type">> {
     return this.#state.groupsOf("streams");
   }

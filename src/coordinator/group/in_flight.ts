@@ -1,7 +1,7 @@
 /**
- * Appends that are not yet committed or rejected, in log order, with the responses that wait for them. A response that
- * waits too long gets an error (`offsets.commit.timeout.ms`). Its records may still be committed later, and then take
- * effect as usual.
+ * Tracks the appends that are not yet committed or rejected, in log order. Also tracks the responses that wait for
+ * these appends. A response that waits too long gets an error (`offsets.commit.timeout.ms`). The records of that append
+ * may still be committed later, and then take effect as usual.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -31,7 +31,8 @@ export interface InFlightAppend extends PendingAppend {
   readonly group: ClassicGroup | null;
   readonly records: readonly GroupRecord[];
   /**
-   * Reverts the changes that assumed that the append would succeed. Called when the append fails, even after a timeout.
+   * Reverts the changes that were made in advance, on the assumption that the append succeeds. Called when the append
+   * fails, even after a timeout.
    */
   readonly undo?: (() => void) | undefined;
   /**
@@ -56,8 +57,8 @@ export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
   }
 
   /**
-   * The time of the next append timeout, when {@link giveUp} must be called, in milliseconds; Infinity if there is
-   * none.
+   * The time in milliseconds at which the next append times out. {@link giveUp} must be called then. Infinity if no
+   * append can time out.
    */
   get nextDueMs(): number {
     return this.#at(this.#firstWaitingId)?.dueMs ?? Infinity;
@@ -96,7 +97,7 @@ export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
     return this.take(first.appendId);
   }
 
-  /** Times out the waiters of overdue appends. The appends themselves stay in flight. */
+  /** Reports a timeout to the callbacks of overdue appends. The appends themselves stay in flight. */
   giveUp(nowMs: number): void {
     for (let append = this.#at(this.#firstWaitingId); append !== undefined && append.dueMs <= nowMs;) {
       notify(append, ErrorCode.REQUEST_TIMED_OUT);

@@ -22,7 +22,7 @@ export interface KeptRecord {
   readonly value: Uint8Array | null;
 }
 
-/** Kafka's default session timeout for members of streams groups, counted from when the coordinator loads the group. */
+/** Kafka's default session timeout for members of streams groups. It starts when the coordinator loads the group. */
 const SESSION_TIMEOUT_MS = 45_000;
 
 export class KeptGroup implements Group {

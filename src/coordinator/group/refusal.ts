@@ -26,8 +26,8 @@ export function refuseGroupRequest(request: GroupRequest, errorCode: number): Gr
     case "syncGroup":
       return { errorCode, protocolType: null, protocolName: null, assignment: NO_BYTES };
     case "heartbeat":
-      // Reports success while loading, so that the member waits until the coordinator is ready. An error might make it
-      // rejoin.
+      // Reports success while the shard is loading, so that the member waits until the coordinator is ready. An error
+      // might make the member rejoin.
       return {
         errorCode: errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : errorCode,
       };

@@ -17,9 +17,9 @@ import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
 
 /**
- * Applies a committed record; `producerId` is -1 outside transactions. Offsets and group deletions take effect only
- * here. A classic group's members and generation are restored only during loading, because a serving shard updates them
- * before it writes the record.
+ * Applies a committed record. `producerId` is -1 outside transactions. Offsets and group deletions take effect only
+ * here. The members and generation of a classic group are restored from records only during loading. After loading, the
+ * shard updates them before it writes the record.
  */
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
@@ -36,8 +36,8 @@ export function applyRecord(shard: GroupShardState, record: GroupRecord, produce
 }
 
 /**
- * Applies a record of a consumer group. The first record of any type creates the group, and the tombstone of its epoch
- * record deletes it.
+ * Applies a record of a consumer group. The group's first record creates the group, whatever its type. A tombstone for
+ * the group's epoch record deletes the group.
  */
 function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecord): void {
   const { groupId } = record.key;
@@ -60,8 +60,8 @@ function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecor
 }
 
 /**
- * Applies a record of a share group. The first record of any type creates the group, and the tombstone of its epoch
- * record deletes it.
+ * Applies a record of a share group. The group's first record creates the group, whatever its type. A tombstone for the
+ * group's epoch record deletes the group.
  */
 function applyToShareGroup(shard: GroupShardState, record: ShareGroupRecord): void {
   const { groupId } = record.key;
@@ -108,8 +108,8 @@ export function applyMarker(
 }
 
 /**
- * Called after the whole log has been replayed. Creates a group for offsets that have none, and starts the members'
- * sessions.
+ * Called after the whole log has been replayed. Creates the missing group for any offsets without a group, and starts
+ * the members' sessions.
  */
 export function finishLoading(shard: GroupShardState): void {
   shard.loadedAtMs = shard.now.monotonicMs;

@@ -137,8 +137,9 @@ export class GroupShardState {
   }
 
   /**
-   * Appends records that change a group once they are committed, and marks the group as being written until then.
-   * `onSettled` may report a timeout early; `onFate` is called only when the append is finally committed or rejected.
+   * Appends records that change a group once they are committed. Until then, the group is marked as having a write in
+   * flight. `onSettled` may report a timeout before the outcome is known. `onFate` is called only when the append is
+   * finally committed or rejected.
    */
   write(
     groupId: string,
@@ -169,8 +170,8 @@ export class GroupShardState {
   }
 
   /**
-   * Queues a request if its group is being written, and returns whether it did. The request must not reference a buffer
-   * that will be reused.
+   * Queues a request if its group has a write in flight. Returns true if the request was queued. The request must not
+   * reference a buffer that will be reused.
    */
   defer(groupId: string, request: GroupRequest): boolean {
     const waiting = this.#writing.get(groupId);
@@ -178,7 +179,7 @@ export class GroupShardState {
     return waiting !== undefined;
   }
 
-  /** Removes and returns the next deferred request whose group is no longer being written. */
+  /** Removes and returns the next deferred request whose group no longer has a write in flight. */
   takeReady(): GroupRequest | undefined {
     for (const [groupId, waiting] of this.#ready) {
       if (waiting.size === 1) this.#ready.delete(groupId);
@@ -196,8 +197,8 @@ export class GroupShardState {
   }
 
   /**
-   * Calls `then` when all appends now in flight have ended, or at once if there are none. Passes NONE when their
-   * outcome is known, otherwise the error for the client.
+   * Calls `then` when all appends that are now in flight have ended, or at once if there are none. `then` gets NONE if
+   * the outcome of the appends is known. Otherwise it gets the error code for the client.
    */
   afterInFlight(then: OnSettled): void {
     const { last } = this.inFlight;
@@ -258,8 +259,8 @@ export class GroupShardState {
   }
 
   /**
-   * Drops a group that has no state in memory or in the log, for example a group that was created only because one
-   * request named its id.
+   * Drops a group that has no state in memory or in the log. For example, a group may exist only because one request
+   * contained its id.
    */
   dropIfTrivial(group: ClassicGroup): void {
     const trivial = group.state === "Empty" && !group.persisted && group.appendsInFlight === 0 &&

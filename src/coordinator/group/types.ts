@@ -54,8 +54,8 @@ export interface GroupConfig {
   readonly initialRebalanceDelayMs: number;
   readonly maxSize: number;
   /**
-   * `max.message.bytes` of `__consumer_offsets`. It limits a classic group, because the metadata of all its members is
-   * one record.
+   * `max.message.bytes` of `__consumer_offsets`. It limits the size of a classic group, because one record holds the
+   * metadata of all members.
    */
   readonly maxRecordBytes: number;
   /** How long a new member may wait for its first JoinGroup response before it counts as gone. */
@@ -79,7 +79,7 @@ export interface ShareGroupConfig extends GroupTimes {
   readonly stateTimeoutMs: number;
 }
 
-/** The time settings of groups whose partitions the coordinator assigns. */
+/** The time settings of groups in which the coordinator assigns the partitions. */
 export interface GroupTimes {
   sessionTimeoutMs(groupId: string): number;
   heartbeatIntervalMs(groupId: string): number;
@@ -171,11 +171,11 @@ export interface ConsumerHeartbeat {
   readonly token: Token;
   readonly context: GroupRequestContext;
   readonly request: ConsumerGroupHeartbeatRequest;
-  /** The matching topics of each pattern that {@link GroupShard.patternsToMatch} returned. */
+  /** The matching topics for each pattern. The patterns are those that {@link GroupShard.patternsToMatch} returned. */
   readonly matches: ReadonlyMap<string, readonly string[]>;
   /**
-   * Changes whenever patterns may match different topics: after topics are created or deleted, and after permissions
-   * change.
+   * Changes whenever the result of pattern matching may change: after topics are created or deleted, and after
+   * permissions change.
    */
   readonly topicsVersion: number;
 }

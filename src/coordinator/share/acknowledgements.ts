@@ -69,7 +69,8 @@ export const CHANGE_IN_FLIGHT: Refusal = invalidState(
 );
 
 /**
- * Returns an error unless `member` holds the lock of every record in the range and none of them has a pending change.
+ * Checks that `member` holds the lock of every record in the range, and that no record has a pending change. Returns an
+ * error if the check fails.
  */
 export function checkHeld(window: Window, member: string, { first, last }: Acknowledged): Refusal | null {
   for (let index = window.indexAt(first), offset = first; offset <= last; index++) {

@@ -15,7 +15,8 @@ export interface Demand {
   /** New ranges end at the first batch boundary after this many records. */
   readonly batchSize: number;
   /**
-   * True in acquire mode `record_limit`, where `maxRecords` is exact. Otherwise it is rounded up to the end of a batch.
+   * True in acquire mode `record_limit`, in which `maxRecords` is an exact limit. In other modes, the limit is rounded
+   * up to the end of a batch.
    */
   readonly isStrict: boolean;
 }
@@ -53,9 +54,9 @@ const MAX_BLOCKED = 40_000;
 const MAX_DELAYED = 20_000_000;
 
 /**
- * Returns how many more records may be locked. By default, as in Kafka, all offsets from the start offset on count
- * against the limit, even finished ones. With delays, back-off or ordering by key, only locked and deliverable records
- * count.
+ * Returns how many more records may be locked. By default, as in Kafka, the limit counts every offset at or after the
+ * start offset, even a finished one. With delays, back-off or ordering by key, the limit counts only records that are
+ * locked or deliverable.
  */
 export function roomOf(window: Window, settings: ShareSettings): number {
   if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
@@ -91,8 +92,8 @@ export class Acquisition {
   /** The number of acquired offsets. */
   count = 0;
   /**
-   * Whether any offsets were marked as finished without delivery, because the log has no records for the group at those
-   * offsets.
+   * Whether this fetch has skipped offsets at which the log has no records for the group. Such offsets are marked as
+   * finished without delivery.
    */
   hasSkipped = false;
   readonly #window: Window;
@@ -100,7 +101,7 @@ export class Acquisition {
   readonly #demand: Demand;
   readonly #budget: number;
   /**
-   * Whether the lock limit allows new records. Once false it stays false, because otherwise this fetch could skip
+   * Whether the lock limit allows new records. This flag never changes back to true. Otherwise this fetch could skip
    * unread records and break the order by key.
    */
   #hasRoom = true;
@@ -166,8 +167,8 @@ export class Acquisition {
   offer(batch: OfferedBatch, now: Moment): boolean {
     const { firstOffset, lastOffset } = batch;
     const before = this.count;
-    // Marks as finished the offsets before this batch, which compaction may have removed. An aborted batch is skipped
-    // too.
+    // Compaction may have removed the offsets just before this batch, so they are marked as finished. An aborted batch
+    // is skipped too.
     this.#skip(this.#position, batch.isAborted ? lastOffset : firstOffset - 1);
     this.#position = lastOffset + 1;
     if (batch.isAborted) return false;
@@ -246,7 +247,7 @@ export class Acquisition {
       if (offset < run.first || offset > run.last) continue;
       if (checkpoint !== null && isDueBefore(dueMs, offset, checkpoint.dueMs, checkpoint.dueOffset)) continue;
       kept++;
-      // A record that is already due still waits behind delayed records with an earlier due time. Checkpoints rely on
+      // A record that is already due must still wait if a delayed record has an earlier due time. Checkpoints rely on
       // this order.
       const waits = dueMs > wallMs || checkpoint !== null ||
         isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset);
@@ -295,9 +296,9 @@ export class Acquisition {
   }
 
   /**
-   * Returns how many records of a range may be acquired. One record that crashes its consumer also fails all other
-   * records of the fetch. So records that fail repeatedly are delivered in ever smaller groups, and one by one on the
-   * last attempt.
+   * Returns how many records of a range may be acquired. If one record crashes its consumer, all other records of that
+   * fetch fail too. So records that fail repeatedly are delivered in smaller and smaller groups. On the last attempt
+   * they are delivered one by one.
    */
   #allowance({ unit, count }: Run): number {
     const { deliveryLimit } = this.#settings;

@@ -55,8 +55,9 @@ export class SharePartition {
   settings: ShareSettings;
   readonly #window: Window;
   /**
-   * A copy of the ranges stored in the share coordinator, used to decide when to write a checkpoint. Updated only when
-   * records may wait, because only then can the ranges grow without limit.
+   * A copy of the ranges that the share coordinator stores. It is used to decide when to write a checkpoint. The copy
+   * is updated only if the group's settings can hold records back, because only then can the number of ranges grow
+   * without limit.
    */
   #stored: StateBatches;
   #checkpointAt = CHECKPOINT_RANGES;
@@ -114,8 +115,8 @@ export class SharePartition {
   }
 
   /**
-   * Applies a member's acknowledgements, either all or none. Only lock renewals that precede an invalid range stay
-   * applied. Returns an error, or true if the response must wait for the next state write.
+   * Applies all of a member's acknowledgements, or none if one range is invalid. As an exception, lock renewals before
+   * the invalid range stay applied. Returns an error, or true if the response must wait for the next state write.
    */
   acknowledge(member: string, batches: readonly AcknowledgementBatch[], now: Moment): Refusal | boolean {
     const window = this.#window;
@@ -164,8 +165,8 @@ export class SharePartition {
   }
 
   /**
-   * Releases expired locks, and makes records deliverable whose back-off or delay has ended. Returns the number of
-   * records whose locks expired.
+   * Releases expired locks. Records become deliverable here when their back-off or delay has ended. Returns the number
+   * of records whose locks expired.
    */
   tick(now: Moment): number {
     let expired = 0;
@@ -202,7 +203,10 @@ export class SharePartition {
     return before - unfinished();
   }
 
-  /** The changes to store; null when there are none, or until {@link onWritten} is called for the previous write. */
+  /**
+   * Returns the changes to store, or null if there are none. Also returns null until {@link onWritten} is called for
+   * the previous write.
+   */
   takeWrite(): StateWrite | null {
     if (this.#isWriting || !this.#mustWrite) return null;
     [this.#isWriting, this.#mustWrite] = [true, false];
@@ -259,7 +263,8 @@ export class SharePartition {
   }
 
   /**
-   * Archives the records from `first` to `last`, after their dead letters were written or writing them was abandoned.
+   * Archives the records from `first` to `last`. Called after their dead letters were written, or after that write was
+   * abandoned.
    */
   onDeadLetters(first: number, last: number): void {
     for (const run of this.#window.within(first, last)) {
@@ -268,7 +273,7 @@ export class SharePartition {
     this.#mustWrite = true;
   }
 
-  /** True until the log has been scanned for all records that were delayed at the last checkpoint. */
+  /** True while the log is being scanned for the records that were delayed at the last checkpoint. */
   get #isRestoring(): boolean {
     return this.#window.runs.some(({ checkpoint }) => checkpoint !== null);
   }

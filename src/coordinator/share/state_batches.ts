@@ -54,8 +54,8 @@ export class StateBatches {
 const MAX_ARGUMENTS = 1_000;
 
 /**
- * Returns whether `one` is a newer state than `other`, because writes may arrive in any order. As in Kafka, the higher
- * delivery count wins, then the higher state.
+ * Returns whether `one` is a newer state than `other`. The comparison is needed because writes may arrive in any order.
+ * As in Kafka, the higher delivery count wins. If the counts are equal, the higher state wins.
  */
 function isLater(one: StateBatch, other: StateBatch): boolean {
   return (one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState) > 0;

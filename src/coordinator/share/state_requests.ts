@@ -19,7 +19,7 @@ export function nameOf({ groupId, topicId, partition }: ShareKey): string {
   return `${groupId}:${topicId}:${partition}`;
 }
 
-/** One partition of a request with the API keys 83 to 87. */
+/** One partition in a share state request (API keys 83 to 87). */
 export type StateOperation =
   | { readonly type: "initialize"; readonly stateEpoch: number; readonly startOffset: number }
   | { readonly type: "read"; readonly leaderEpoch: number }

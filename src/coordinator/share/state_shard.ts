@@ -2,11 +2,11 @@
  * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932). It stores the share
  * states that partition leaders send. See group/group_shard.ts for how to call it.
  *
- * A request changes the state in memory at once, and gets its response when that state is in the log. After a failed
- * append the log lacks a change, so the next request for that state writes a full snapshot.
+ * A request changes the state in memory at once, and gets its response when that state is in the log. If an append
+ * fails, its change is missing from the log. So the next request for that state writes a full snapshot.
  *
- * The log is not compacted. Instead, idle states get new snapshots, and the caller deletes the records before the
- * oldest snapshot still in use.
+ * The log is not compacted. Instead, the shard writes new snapshots of idle states. The caller then deletes the records
+ * before the oldest snapshot that is still in use.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -43,7 +43,9 @@ export interface StateSources {
 }
 
 export interface StateEffects extends ShardEffects<StateRecord, StateResponse> {
-  /** The offset below which the log may be deleted. Null except in steps in which pruning is due. */
+  /**
+   * The offset below which the log may be deleted. It is set only when pruning is due, and is null in all other steps.
+   */
   readonly neededFrom: number | null;
 }
 
@@ -150,8 +152,8 @@ export class StateShard {
     const isRead = request.type === "read" || request.type === "summary";
     const response = isRead && state !== undefined ? describe(state, request.type === "read") : stateError(0);
     const onSettled: OnSettled = (errorCode) => {
-      // Fails a read if an earlier append has failed, because part of the state that was read is then missing from the
-      // log.
+      // Fails a read if an earlier append has failed. The read would otherwise return state that is partly missing from
+      // the log.
       const code = isRead && this.#incomplete.has(name)
         ? errorCode || ErrorCode.COORDINATOR_NOT_AVAILABLE
         : errorCode;
@@ -162,7 +164,10 @@ export class StateShard {
     else pending.waiters.push(onSettled);
   }
 
-  /** The record to append for a valid request; null if the log already has, or will have, the whole state. */
+  /**
+   * Returns the record to append for a valid request. Returns null if the whole state is already in the log or on its
+   * way there.
+   */
   #recordFor(request: StateRequest, name: string): StateRecord | null {
     const { key } = request;
     const state = this.#states.get(name);
@@ -281,7 +286,8 @@ export class StateShard {
     this.#inFlight.giveUp(monotonicMs);
     if (monotonicMs >= this.#snapshotsDueMs) {
       this.#snapshotsDueMs = monotonicMs + this.#config.coldSnapshotIntervalMs;
-      // Deletes the states of topics that were deleted while no broker had this shard loaded.
+      // Deletes the states of topics that no longer exist. They were deleted at a time when this shard was not loaded
+      // on any broker.
       this.#deleteStates((topicId) => !this.#sources.topics().byId.has(topicId));
       this.#snapshotColdStates();
     }

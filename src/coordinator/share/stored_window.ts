@@ -1,6 +1,6 @@
 /**
- * Converts between the in-memory `Window` of a share partition's unfinished records and the state stored in the share
- * coordinator.
+ * Converts the state of a share partition between two forms: the in-memory `Window` of unfinished records, and the form
+ * that the share coordinator stores.
  */
 
 import { StateBatches } from "./state_batches.ts";
@@ -48,7 +48,10 @@ export function batchOf({ first, last, state, count, next }: Run): StateBatch {
   };
 }
 
-/** Converts the whole window to a checkpoint. The window must be fully restored from any earlier checkpoint first. */
+/**
+ * Converts the whole window to a checkpoint. If the window is being restored from an earlier checkpoint, the restore
+ * must finish before this call.
+ */
 export function checkpointOf(window: Window): StoredState {
   const { startOffset, endOffset, runs, delayed, keys } = window;
   const blocked = Array.from(keys.blocked(), ({ offset, count }) => newRun(offset, offset, count));

@@ -25,8 +25,9 @@ export interface StateBatch {
 /**
  * Sluice's compact form of a share state that has too many ranges for one log record.
  *
- * Below `endOffset`, a record is unfinished only if it is in a stored range or is still delayed. Delayed records are
- * not listed: they are those whose (due time, offset) is at or after (`dueMs`, `dueOffset`).
+ * Below `endOffset`, a record is unfinished only if it is in a stored range or is still delayed. The checkpoint does
+ * not list the delayed records. A record counts as delayed if its pair (due time, offset) sorts at or after (`dueMs`,
+ * `dueOffset`).
  *
  * Kafka ignores the checkpoint, and would deliver the finished records again.
  */
@@ -63,7 +64,7 @@ export interface ShareSettings {
   readonly maxBackoffMs: number;
   /** Whether records wait for the due time in their header. */
   readonly delays: boolean;
-  /** Whether only the first unfinished record of a key is delivered. */
+  /** Whether ordering by key is enabled. For each key, only the first unfinished record is then delivered. */
   readonly ordersKeys: boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Tracks the unfinished records of a share partition. Each unfinished offset below `endOffset` is in a `Run` (a range
- * of records in the same state), is delayed, or is blocked by its key. All other offsets below `endOffset` are finished
- * and use no memory.
+ * Tracks the unfinished records of a share partition. An unfinished offset below `endOffset` is in one of three places:
+ * in a `Run` (a range of records in the same state), among the delayed records, or among the records blocked by their
+ * key. All other offsets below `endOffset` are finished and use no memory.
  */
 
 import { partitionPoint } from "../../core/collections/lists.ts";
@@ -9,7 +9,10 @@ import { DelayedRecords } from "./delayed_records.ts";
 import { KeyOrder } from "./key_order.ts";
 import { type Checkpoint, RecordState } from "./types.ts";
 
-/** Records that were first acquired together. They are delivered again together, until they have failed too often. */
+/**
+ * A group of records that were first acquired together. Later deliveries keep them together, until they have failed too
+ * often.
+ */
 export interface Unit {
   size: number;
 }
@@ -26,22 +29,28 @@ export interface Run {
   count: number;
   /** The holder of the lock; empty for none. */
   member: string;
-  /** When the lock expires or the back-off ends, on the monotonic clock; 0 without either. */
+  /**
+   * The time at which the lock expires or the back-off ends, on the monotonic clock. It is 0 if there is no lock and no
+   * back-off.
+   */
   dueMs: number;
-  /** The group of records with which these are delivered; null until they have been read from the log. */
+  /** The delivery group that these records belong to; null until the records have been read from the log. */
   unit: Unit | null;
-  /** The key's hash if this range is a single record that blocks later records with the same key; otherwise null. */
+  /**
+   * The hash of the record's key. It is set only if this range is a single record that blocks later records with the
+   * same key, and is null otherwise.
+   */
   key: number | null;
   /** The run's state once the pending change is stored, or {@link NO_CHANGE}. */
   next: number;
-  /** Whether `next` is in the write that is in flight. */
+  /** Whether the current in-flight write contains the change to `next`. */
   isSent: boolean;
   /** For the dead letter: whether a worker rejected the record, and the worker's reason. */
   isRejected: boolean;
   reason: string | null;
   /**
-   * Set for a range restored from a checkpoint. Its records must be read from the log, because only their due times
-   * show which are unfinished.
+   * Set for a range that was restored from a checkpoint. The records of the range must be read from the log. Only their
+   * due times show which records are unfinished.
    */
   checkpoint: Checkpoint | null;
 }
@@ -111,8 +120,8 @@ export class Window {
   }
 
   /**
-   * Splits the run that contains `offset`, so that a run begins there; returns the index of the first run at or after
-   * `offset`.
+   * Splits the run that contains `offset`, so that a run begins at `offset`. Returns the index of the first run at or
+   * after `offset`.
    */
   cut(offset: number): number {
     const index = this.indexAt(offset);
@@ -150,7 +159,7 @@ export class Window {
     this.runs.splice(index, 1);
   }
 
-  /** Removes the runs that pass `test`, and unblocks the next records of their keys. */
+  /** Removes the runs that pass `test`. For each key of a removed run, unblocks the next record with that key. */
   finish(test: (run: Run) => boolean): void {
     const kept: Run[] = [];
     const keys: number[] = [];

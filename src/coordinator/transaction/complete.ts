@@ -41,7 +41,7 @@ export function stepMarkersWritten(state: TransactionShardState, event: MarkersW
   if (unmarked.size === 0) complete(state, transaction);
 }
 
-/** Retries the completion of transactions whose record the log has rejected. */
+/** Retries the completion of each transaction whose completion record was rejected by the log. */
 export function completeOverdue(state: TransactionShardState): void {
   for (const [transaction, dueMs] of state.incomplete) {
     if (dueMs > state.now.monotonicMs) return;

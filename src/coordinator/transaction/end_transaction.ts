@@ -11,8 +11,8 @@ import { completed, decided, fenced, hasOwnEpoch, isExhausted } from "./transiti
 import type { EndTransactionRequest, TransactionState } from "./types.ts";
 
 /**
- * "end" if the transaction must be ended now; otherwise an error code. The code is NONE if the transaction has already
- * ended with the same outcome.
+ * The value "end" means that the transaction must be ended now. Any other value is an error code. The code is NONE if
+ * the transaction has already ended with the same outcome.
  */
 type Verdict = number | "end";
 
@@ -32,8 +32,8 @@ export function stepEndTransaction(state: TransactionShardState, request: EndTra
 }
 
 /**
- * Validates an EndTxn request under the protocol before KIP-890, in which all transactions of a producer have the same
- * epoch.
+ * Validates an EndTxn request of the protocol before KIP-890. In that protocol, all transactions of a producer have the
+ * same epoch.
  */
 function judge(current: TransactionState, request: EndTransactionRequest): Verdict {
   const problem = checkProducer(current, request);
@@ -61,8 +61,8 @@ function judgeWithEpochs(current: TransactionState, request: EndTransactionReque
     return isCommitted(current) === isCommit ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
   }
   if (!isCurrent) return ErrorCode.PRODUCER_FENCED;
-  // Allows an abort without an open transaction, because the client may not know whether its records began one. The
-  // abort at least gives the client a new epoch.
+  // Allows an abort even if no transaction is open, because the client may not know whether its records began a
+  // transaction. The abort still gives the client a new epoch.
   return isCommit ? ErrorCode.INVALID_TXN_STATE : "end";
 }
 
@@ -85,8 +85,8 @@ function end(
 }
 
 /**
- * Aborts an open transaction whose client is gone or has been replaced. Returns an error code when the abort cannot
- * start; `onSettled` gets the log's error code.
+ * Aborts an open transaction whose client is gone or has been replaced. Returns an error code if the abort cannot
+ * start. If it starts, `onSettled` later gets the error code of the log append.
  */
 export function abort(
   state: TransactionShardState,

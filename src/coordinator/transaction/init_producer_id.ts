@@ -1,7 +1,7 @@
 /**
- * InitProducerId with a transactional id: aborts its open transaction, and returns a producer id and epoch that fence
- * all earlier producers. KIP-360: a client that continues after an error sends its previous id and epoch, and is
- * accepted if no other producer has taken over since.
+ * Handles InitProducerId with a transactional id. Aborts the open transaction of that id, and returns a producer id and
+ * epoch that fence all earlier producers. With KIP-360, a client that continues after an error sends its previous id
+ * and epoch. That client is accepted if no other producer has taken over in the meantime.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -51,9 +51,9 @@ function create(
 }
 
 /**
- * Returns whether `expected` is the current producer of the transactional id, or the previous one whose epochs were
- * exhausted. The epoch is normally checked later. For an open transaction it is checked here, because only the current
- * producer may abort it.
+ * Returns true if `expected` has the current producer id of the transactional id. The previous producer id is also
+ * accepted if its epochs were exhausted. Normally the epoch is checked later. If a transaction is open, the epoch is
+ * checked here, because only the current producer may abort the transaction.
  */
 function isKnown(expected: Producer, current: TransactionState): boolean {
   if (current.status === "Ongoing" && expected.producerEpoch !== current.producerEpoch) return false;
@@ -69,8 +69,8 @@ function successor(
 ): TransactionState | number {
   const { producerId, producerEpoch, lastProducerEpoch } = current;
   if (expected !== null && expected.producerEpoch !== producerEpoch) {
-    // Only the previous epoch is accepted here. It indicates a retry after a lost response, which gets the same
-    // response again.
+    // Only the previous epoch is accepted here. That epoch means that the client retries after a lost response. The
+    // retry gets the same response again.
     if (expected.producerEpoch !== lastProducerEpoch) return ErrorCode.PRODUCER_FENCED;
     return renewed(current, { producerId, producerEpoch, lastProducerEpoch, timeoutMs }, now.wallMs);
   }

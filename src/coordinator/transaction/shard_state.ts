@@ -28,13 +28,16 @@ export interface Transaction {
   state: TransactionState | null;
   /** Whether a state change is in flight to the log. Only one change is in flight at a time. */
   isChanging: boolean;
-  /** While a transaction is ending, the partitions that may still lack its marker; otherwise null. */
+  /** The partitions that may still lack the transaction's marker. It is null unless the transaction is ending. */
   unmarked: PartitionSet | null;
   /** The requests that wait for the current state change, in arrival order. */
   readonly waiting: Set<Waiting>;
 }
 
-/** The state of a transaction, or null while it is changing or ending. Requests for it must wait during that time. */
+/**
+ * Returns the state of a transaction. Returns null while the transaction is changing state or ending; its requests must
+ * wait during that time.
+ */
 export function settledState({ state, isChanging }: Transaction): TransactionState | null {
   return state === null || isChanging || isEnding(state) ? null : state;
 }
@@ -139,7 +142,10 @@ export class TransactionShardState {
     return transaction;
   }
 
-  /** Writes the next state of a transaction, or null to remove its id. The change takes effect once it is committed. */
+  /**
+   * Writes the next state of a transaction. A null state removes the transactional id. The change takes effect once it
+   * is committed.
+   */
   change(transaction: Transaction, next: TransactionState | null, onSettled: OnSettled): void {
     assert(!transaction.isChanging, "a transaction changes one step at a time");
     transaction.isChanging = true;
@@ -237,7 +243,7 @@ export class TransactionShardState {
     return requests;
   }
 
-  /** Rejects requests that have waited too long for a transaction or for the log. Appends in flight stay in flight. */
+  /** Rejects requests that have waited too long for a transaction or for the log. Their appends are not cancelled. */
   giveUp(): void {
     const { monotonicMs } = this.now;
     for (const [waiting, transaction] of this.#waiting) {

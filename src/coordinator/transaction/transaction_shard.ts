@@ -42,7 +42,10 @@ import type {
 export interface TransactionSummary {
   readonly transactionalId: string;
   readonly state: TransactionState;
-  /** The partitions that still need their markers, or the partitions of the open transaction so far. */
+  /**
+   * For a transaction that is ending, the partitions that still need their markers. For an open transaction, the
+   * partitions that were added so far.
+   */
   readonly partitions: Iterable<TopicPartitions>;
 }
 
@@ -89,7 +92,7 @@ export class TransactionShard {
     return { transactionalId, state, partitions: (unmarked ?? state.partitions).byTopic() };
   }
 
-  /** All transactional ids. The shard must not be stepped during the iteration. */
+  /** Yields all transactional ids. The caller must not run a step of the shard during the iteration. */
   *summaries(): Generator<TransactionSummary> {
     for (const id of this.#state.transactions.keys()) {
       const summary = this.find(id);

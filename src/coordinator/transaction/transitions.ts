@@ -6,9 +6,9 @@
 import { PartitionSet, type TopicPartitions } from "./partition_set.ts";
 import type { TransactionState } from "./types.ts";
 
-/** The highest producer epoch given to a client. The one above it is reserved for fencing that client. */
+/** The highest producer epoch that a client can get. The next higher epoch is reserved for fencing that client. */
 const LAST_EPOCH = 32_766;
-/** From this `transaction.version` on each transaction has its own epoch. */
+/** The first `transaction.version` in which each transaction has its own epoch. */
 export const EPOCH_PER_TRANSACTION = 2;
 
 const NONE = new PartitionSet();
@@ -18,12 +18,15 @@ export function isExhausted(producerEpoch: number): boolean {
   return producerEpoch >= LAST_EPOCH;
 }
 
-/** Whether, with this `transaction.version`, the epoch changes when a transaction ends. */
+/** Returns whether this `transaction.version` changes the epoch at the end of each transaction. */
 export function hasOwnEpoch(transactionVersion: number): boolean {
   return transactionVersion >= EPOCH_PER_TRANSACTION;
 }
 
-/** Returns whether the transaction is in PrepareCommit or PrepareAbort, so that its markers are still being written. */
+/**
+ * Returns whether the transaction is in PrepareCommit or PrepareAbort. In these states its markers are still being
+ * written.
+ */
 export function isEnding({ status }: TransactionState): boolean {
   return status === "PrepareCommit" || status === "PrepareAbort";
 }
@@ -51,8 +54,8 @@ export function created(producerId: number, timeoutMs: number, nowMs: number): T
 }
 
 /**
- * The state after a client has (re)started or continues after an error. The new epoch fences the process that had the
- * id before.
+ * Returns the state after a client has started, has restarted, or continues after an error. The new epoch fences the
+ * process that used the id before.
  */
 export function renewed(
   state: TransactionState,
@@ -95,8 +98,8 @@ export function extended(
 }
 
 /**
- * The state after the outcome of the transaction is decided. `nextProducerId` replaces a producer id whose epochs are
- * exhausted; otherwise it is -1.
+ * Returns the state after the outcome of the transaction is decided. If the epochs of the producer id are exhausted,
+ * `nextProducerId` is its replacement. In all other cases `nextProducerId` is -1.
  */
 export function decided(
   state: TransactionState,

@@ -13,7 +13,7 @@ export interface TransactionConfig {
   readonly abortIntervalMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms`. */
   readonly removeIntervalMs: number;
-  /** How long a request may wait for the log. Kafka lets it wait for as long as a transaction may last. */
+  /** How long a request may wait for the log. In Kafka, the limit is the maximum duration of a transaction. */
   readonly appendTimeoutMs: number;
   /**
    * How long a request waits for a pending change of its transaction before it gets CONCURRENT_TRANSACTIONS. Kafka
@@ -26,11 +26,11 @@ export interface TransactionConfig {
 export interface TransactionSources {
   /** An unused producer id, or null when none is available and the client must retry. */
   readonly newProducerId: () => number | null;
-  /** The cluster's `transaction.version`: from 2 on every transaction has an epoch of its own (KIP-890). */
+  /** The cluster's `transaction.version`. In version 2 and later, every transaction has its own epoch (KIP-890). */
   readonly transactionVersion: () => number;
 }
 
-/** The states under the names that DescribeTransactions and ListTransactions show. */
+/** The transaction states, with the names that DescribeTransactions and ListTransactions show. */
 export type TransactionStatus =
   | "Empty"
   | "Ongoing"
@@ -45,7 +45,10 @@ export interface TransactionState {
   readonly producerId: number;
   /** The producer id before the last state change; -1 when there was none. */
   readonly previousProducerId: number;
-  /** The producer id to use after this transaction completes, because the current id's epochs are exhausted; or -1. */
+  /**
+   * The producer id to use after this transaction completes. It is set only if the epochs of the current id are
+   * exhausted, and is -1 otherwise.
+   */
   readonly nextProducerId: number;
   readonly producerEpoch: number;
   /**
@@ -55,10 +58,10 @@ export interface TransactionState {
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSet;
-  /** When the transaction began, in milliseconds since 1970; -1 when there was none yet. */
+  /** The start time of the transaction, in milliseconds since 1970; -1 if there has been no transaction yet. */
   readonly startMs: number;
   readonly updatedMs: number;
-  /** The `transaction.version` that the client of the last transaction used. */
+  /** The `transaction.version` that the client used in the last transaction. */
   readonly transactionVersion: number;
 }
 
@@ -111,7 +114,10 @@ export type TransactionEvent =
   | ShardNotice
   | MarkersWritten;
 
-/** The event that reports partitions that have received a transaction's marker or no longer exist. */
+/**
+ * An event that lists the partitions that need no further marker. Each has received the transaction's marker or no
+ * longer exists.
+ */
 export interface MarkersWritten extends Pick<Markers, "transactionalId" | "producer" | "partitions"> {
   readonly type: "markersWritten";
 }

@@ -11,14 +11,20 @@ import { uuidFromBytes } from "./uuid.ts";
 
 const TWO_POW_32 = 4294967296;
 
-/** The maximum total of array elements in one message, regardless of the lengths that it declares. */
+/**
+ * The maximum total number of array elements in one message. The limit applies whatever array lengths the message
+ * declares.
+ */
 export const MAX_ARRAY_ELEMENTS = 1_000_000;
 
-/** The longest string in Kafka, in bytes of UTF-8: its length is an int16 wherever it is not a varint. */
+/**
+ * The maximum length of a Kafka string, in bytes of UTF-8. The limit exists because a string length is written as an
+ * int16, except where it is a varint.
+ */
 export const MAX_STRING_BYTES = 32_767;
 /**
- * Input of up to this many bytes always fits into a Kafka string when it is encoded again. At worst, each invalid byte
- * becomes U+FFFD, which takes three bytes.
+ * A string of up to this many input bytes still fits into a Kafka string after it is decoded and encoded again. In the
+ * worst case, each byte is invalid and becomes U+FFFD, which takes three bytes.
  */
 const SAFE_STRING_BYTES = 10_922;
 
@@ -135,7 +141,7 @@ export class ByteReader {
 
   /** An unsigned varint of at most 5 bytes (32 bits). */
   readUvarint(): number {
-    // Uses integer arithmetic where possible: a length held as a float would make every later position slow.
+    // Uses integer arithmetic where possible. If a length were a float, all later position calculations would be slow.
     let value = 0;
     for (let shift = 0; shift < 28; shift += 7) {
       const byte = this.readUint8();
@@ -194,8 +200,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads a string and checks that it is short enough to be written again, as a record key and in responses of every
-   * version.
+   * Reads a string, and checks that it is short enough to be written again. It must fit into a record key and into
+   * responses of every version.
    */
   #readLongUtf8(at: number, length: number): string {
     if (length <= MAX_STRING_BYTES) {
@@ -215,7 +221,10 @@ export class ByteReader {
     return this.readUtf8(this.readInt16());
   }
 
-  /** A string with an unsigned varint of length + 1 (KIP-482); null for 0. */
+  /**
+   * Reads a compact string (KIP-482). Its prefix is an unsigned varint that holds the length + 1. The prefix 0 means
+   * null.
+   */
   readCompactNullableString(): string | null {
     const length = this.readUvarint();
     return length === 0 ? null : this.readUtf8(length - 1);

@@ -17,9 +17,9 @@ export interface BytesSource {
   /** Fills exactly `byteLength` bytes of `target` from its start. */
   writeTo(target: Uint8Array): void;
   /**
-   * Optional, for large data: returns a reference to the bytes instead of copying them, or null if that is impossible.
-   * The reference stays valid until it is released. `mayBeFile` allows a reference to a file; `ratherFile` prefers the
-   * file even if the bytes are also in memory.
+   * An optional method for large data. Returns a reference to the bytes instead of a copy, or null if that is
+   * impossible. The reference stays valid until it is released. If `mayBeFile` is true, the reference may point to a
+   * file. If `ratherFile` is true, the file is preferred even when the bytes are also in memory.
    */
   hold?(mayBeFile: boolean, ratherFile: boolean): HeldBytes | null;
 }
@@ -50,7 +50,10 @@ export class ByteWriter {
    * caller's mistake, as in client requests.
    */
   refusesLongStrings = false;
-  /** Which bytes a source may pass by reference instead of copying them into this writer; none by default. */
+  /**
+   * Selects the kinds of bytes that a source may pass by reference. All other bytes are copied into this writer. By
+   * default, all bytes are copied.
+   */
   holding: "nothing" | "memory" | "memory, else files" | "memory and files" = "nothing";
   /** The parts that are included by reference, in output order. The caller releases them after sending. */
   held: HeldPart[] = [];
@@ -95,8 +98,8 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // Grows to a power of two, so that the capacity can reach the size limit of pooled buffers exactly, without
-    // overshooting it.
+    // Grows to a power of two. The capacity then reaches the size limit of pooled buffers exactly, and does not jump
+    // past it.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;

@@ -1,4 +1,7 @@
-/** Java's hash codes and the iteration order of its HashMap: some of Kafka's responses have that order. */
+/**
+ * Reproduces Java's hash codes and the iteration order of Java's HashMap. Some of Kafka's responses list their items in
+ * that order.
+ */
 
 /** Computes Java's `String.hashCode`. */
 export function javaHash(text: string): number {
@@ -8,8 +11,8 @@ export function javaHash(text: string): number {
 }
 
 /**
- * Sorts `items` into the iteration order of a HashMap with at least `leastSlots` slots (a power of two): by slot, then
- * by insertion order.
+ * Sorts `items` into the iteration order of a HashMap: first by slot, then by insertion order. The map has at least
+ * `leastSlots` slots, which must be a power of two.
  */
 export function inMapOrder<T>(
   items: readonly T[],

@@ -17,16 +17,16 @@ export function toLong(value: bigint): Long {
 }
 
 /**
- * Converts an int64 to the nearest number. Avoids calling `Number(...)` on a number, because JavaScriptCore endlessly
- * recompiles code that subtracts from such a result.
+ * Converts an int64 to the nearest number. If the value is already a number, `Number(...)` is not called.
+ * JavaScriptCore would endlessly recompile any code that subtracts from the result of that call.
  */
 export function toNumber(value: Long): number {
   return typeof value === "number" ? value : Number(value);
 }
 
 /**
- * Converts an integer to an int64, clamping it to the int64 range. This maps 2^63, the rounded form of 2^63-1, back to
- * 2^63-1.
+ * Converts an integer to an int64, clamped to the int64 range. As a JavaScript number, 2^63-1 is rounded to 2^63. The
+ * clamping restores the original value.
  */
 export function nearestLong(value: number): Long {
   if (Number.isSafeInteger(value)) return value;

@@ -51,7 +51,7 @@ export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
   return utf8Encoder.encode(text) as Uint8Array<ArrayBuffer>;
 }
 
-/** Encodes `text` at the start of `target`, which has room for it; returns how many bytes it took. */
+/** Encodes `text` at the start of `target`, which must be large enough. Returns the number of bytes written. */
 export function encodeUtf8Into(text: string, target: Uint8Array): number {
   return utf8Encoder.encodeInto(text, target).written;
 }

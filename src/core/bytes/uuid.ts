@@ -91,8 +91,8 @@ export function parseUuid(text: string): Uuid {
   if (!/^[A-Za-z0-9_-]{22}$/.test(text)) {
     throw new DecodeError(`invalid uuid "${text}": expected 22 characters of base64url`);
   }
-  // Normalizes the id. The last character has four unused bits, so one id has several spellings, and they must compare
-  // as equal.
+  // Normalizes the id. The last character has four unused bits, so one id can have several spellings. All of them must
+  // compare as equal.
   const bytes = new Uint8Array(16);
   writeUuid(text, bytes);
   return uuidFromBytes(bytes);

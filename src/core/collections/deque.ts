@@ -74,7 +74,7 @@ export class Deque<T> {
     for (let index = 0; index < this.#size; index++) yield this.at(index) as T;
   }
 
-  /** Frees memory once three quarters are empty, so that one burst does not hold memory for ever. */
+  /** Frees memory when the ring is three quarters empty, so that one burst does not hold memory forever. */
   #shrink(): void {
     const capacity = this.#ring.length;
     if (capacity > SMALLEST_CAPACITY && this.#size * 4 < capacity) this.#resize(capacity / 2);

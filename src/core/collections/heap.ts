@@ -1,6 +1,6 @@
 /** A binary heap, for the smallest of many items (timers, merges, the oldest first). */
 
-/** Keeps items so that the smallest by `before` comes out first. Not stable: equals come out in any order. */
+/** A heap that returns its smallest item first, as ordered by `before`. Equal items come out in any order. */
 export class Heap<T> {
   readonly #before: (a: T, b: T) => boolean;
   readonly #items: T[] = [];
@@ -42,7 +42,7 @@ export class Heap<T> {
     this.#items.length = 0;
   }
 
-  /** Moves `item` from `index` towards the root until its parent is not after it. */
+  /** Moves `item` from `index` towards the root, as long as it sorts before its parent. */
   #rise(index: number, item: T): void {
     const items = this.#items;
     let at = index;

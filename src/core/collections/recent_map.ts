@@ -3,8 +3,9 @@
 import { assert } from "../assert.ts";
 
 /**
- * Entries live in two generations. A lookup moves its entry to the young generation. The first `set` after each period
- * drops the old generation and starts a new one. So an entry is kept for at least one period after its last use.
+ * Entries are kept in two generations, young and old. A lookup moves its entry to the young generation. After each
+ * period, the next `set` drops the old generation and starts a new young one. So an entry is kept for at least one
+ * period after its last use.
  */
 export class RecentMap<Key, Value> {
   readonly #periodMs: number;

@@ -1,6 +1,9 @@
 /** Lookups in objects that serve as tables. */
 
-/** Returns the entry for a key that comes from outside. Unlike `table[key]`, it finds nothing for "constructor". */
+/**
+ * Looks up a key that comes from untrusted input. Unlike `table[key]`, it does not find inherited properties such as
+ * "constructor".
+ */
 export function entryOf<T>(table: Readonly<Record<string, T>>, key: string): T | undefined {
   return Object.hasOwn(table, key) ? table[key] : undefined;
 }

@@ -7,8 +7,8 @@ import { type Long, parseLong } from "../bytes/long.ts";
 import { decodeUtf8 } from "../bytes/utf8.ts";
 
 /**
- * Matches every number that JavaScript would format differently: with an exponent, with trailing zeros or many leading
- * zeros after the point, with more than 15 digits, or a negative zero.
+ * Matches every number that JavaScript would format differently. These are negative zero, numbers with an exponent, and
+ * numbers with more than 15 digits. It also matches fractions with trailing zeros or many leading zeros.
  */
 const MAY_LOSE_PRECISION = /\d(?:[eE]|\.(?:\d*0(?!\d)|0{6})|[\d.]{15})|-0(?![\d.])/;
 
@@ -67,8 +67,8 @@ export function isFields(value: unknown): value is Readonly<Record<string, unkno
 /** Converts a JSON value to an int64; null if it is not one. */
 export function longOf(value: unknown): Long | null {
   if (Number.isSafeInteger(value)) return value as number;
-  // Parses a large number from its text form. This is exact, because the JSON parser leaves it a plain number only if
-  // it prints with the original digits.
+  // Parses a large number from its text form. No precision is lost: the JSON parser returns a plain number only if that
+  // number prints with the original digits.
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
   const { whole, hasFraction } = splitNumber(value.text);
@@ -88,7 +88,9 @@ export function splitNumber(text: string): { readonly whole: string; readonly ha
   return { whole, hasFraction: /[1-9]/.test(digits.slice(point)) };
 }
 
-/** How deep arrays and objects may be nested, because functions that walk over them are recursive. */
+/**
+ * The maximum nesting depth of arrays and objects. It is limited because the functions that walk them are recursive.
+ */
 export const MAX_NESTING = 512;
 
 /**

@@ -7,7 +7,9 @@ import { checkNesting, endOfString, parseDigits, setField } from "./exact_json.t
 
 /** The approximate number of characters parsed in one step. Parsing them takes a millisecond or two. */
 const STEP_CHARACTERS = 65_536;
-/** Text that is nested deeper than this is not split, because each level of splitting scans the text again. */
+/**
+ * The maximum nesting depth at which text is split. It is limited because each level of splitting scans the text again.
+ */
 const CUT_LEVELS = 4;
 
 /** Parses like `parseExact`, with the same errors. */
@@ -102,6 +104,6 @@ function* piecesOf(text: string): Generator<string> {
     yield text.slice(start, at);
     start = item;
   }
-  // If text is left over, an unterminated string has made the scan skip the end.
+  // Text is left over only if a string is unterminated. The scan has then jumped past the end of the text.
   if (start <= text.length) throw new SyntaxError("unterminated string");
 }

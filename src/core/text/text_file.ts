@@ -1,6 +1,6 @@
 /**
- * Decodes text files that people or their programs have saved: Windows writes byte-order marks and UTF-16, and older
- * editors write one byte per character.
+ * Decodes text files that users or their programs have saved. Windows writes byte-order marks and UTF-16. Older editors
+ * write one byte per character.
  */
 
 import { messageOf, UsageError } from "../errors.ts";
@@ -27,16 +27,16 @@ export function savedText(name: string, bytes: Uint8Array): string {
 }
 
 /**
- * Like `textOfFile`, but falls back to ISO 8859-1 for invalid UTF-8. Use it for files that Java reads in that encoding,
- * or in which only comments can be affected.
+ * Like `textOfFile`, but falls back to ISO 8859-1 for invalid UTF-8. Use it for files that Java reads in that encoding.
+ * It also suits files in which a wrong encoding can affect only comments.
  */
 export function anyText(bytes: Uint8Array): string {
   return textOfFile(bytes) ?? latin1Of(bytes);
 }
 
 /**
- * Returns the error message for a line that is not valid JSON. If the file seems to use CR line endings, says so
- * instead of quoting the parser.
+ * Returns the error message for a line that is not valid JSON. If the file seems to use CR line endings, the message
+ * reports that problem instead of the parser's error.
  */
 export function notJson(line: string, error: unknown): string {
   return /\}\s*\r\s*\{/.test(line)

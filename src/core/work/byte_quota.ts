@@ -1,7 +1,7 @@
 /**
- * A limit in bytes per second: a token bucket with the configured rate and a capacity of one second. A transfer may
- * overdraw the bucket, and later transfers repay the debt. Without that, a batch larger than the bucket could never
- * pass.
+ * A rate limit in bytes per second, implemented as a token bucket. The bucket holds enough tokens for one second. A
+ * transfer may take more tokens than the bucket has, and later transfers repay this debt. Otherwise a batch larger than
+ * the bucket could never pass.
  */
 
 /** Rates of this value or more, such as the largest long, mean no limit. */
@@ -31,8 +31,8 @@ export class ByteQuota {
   }
 
   /**
-   * The delay before the next transfer may start, in milliseconds. It is capped at one second, after which the caller
-   * checks again.
+   * The delay before the next transfer may start, in milliseconds. The delay is at most one second. After it, the
+   * caller checks again.
    */
   get waitMs(): number {
     const rate = this.#rate();

@@ -9,8 +9,8 @@ import type { Turns } from "./turns.ts";
 /** How long work may take in a turn of the event loop, in milliseconds. */
 const TURN_MS = 4;
 /**
- * The time limit in milliseconds for work that starts when other work has already used up the current event loop
- * iteration.
+ * The time limit in milliseconds for work that starts late. Work is late if other work has already used up the time of
+ * the current event loop iteration.
  */
 const LATE_TURN_MS = 0.5;
 /**
@@ -35,18 +35,18 @@ export interface Loop {
     /** Records how long work has blocked the event loop. */
     readonly turns?: Turns;
     /**
-     * Present only where computation takes no real time, as in the simulator. Takes a number of steps and returns their
-     * simulated duration in ms.
+     * Converts a number of steps to their simulated duration in ms. Present only if computation takes no real time, as
+     * in the simulator.
      */
     work?(steps: number): number;
   };
 }
 
 /**
- * Lets background work detect active clients, and sleep between its time slices while there are any.
+ * Lets background work detect active clients. While clients are active, the work sleeps between its time slices.
  *
- * Short slices alone would be enough on a dedicated core. On a shared core, the operating system suspends a process
- * that never sleeps for many milliseconds at a time, which also delays its clients.
+ * On a dedicated core, short slices alone would be enough. On a shared core, the operating system suspends any process
+ * that never sleeps. Each suspension lasts many milliseconds, and also delays the clients of that process.
  *
  * Measured on two busy cores: without pauses the work did 300 MiB/s, and the p99 of produce requests rose from 1-5 ms
  * to 8-60 ms. With pauses it did 60 MiB/s, and the p99 rose from 1-4 ms to 3-6 ms.
@@ -58,8 +58,8 @@ interface Background {
   /** True for work that falls behind and must not pause. */
   readonly isUrgent?: boolean;
   /**
-   * Tracks client activity across consecutive runs of the same kind of work, so that a new run knows whether clients
-   * were active since the previous one.
+   * Tracks client activity across consecutive runs of the same kind of work. A new run then knows whether clients were
+   * active since the previous run.
    */
   readonly clients?: RecentClients;
 }
@@ -120,7 +120,7 @@ export interface Work {
  */
 export function runSteps<R>(steps: Steps<R>, work: Work): R | Promise<R> {
   const first = steps.next();
-  // Fast path: most work finishes in its first step, and takes less time than reading the clock would.
+  // Fast path: most work finishes in its first step. Reading the clock would take longer than such work.
   if (first.done === true) return first.value;
   const run = new Run(steps, work);
   const step = first.value instanceof Promise ? first : run.takeTurn(steps.next());
@@ -150,8 +150,8 @@ class Run<R> {
   /** The start time of the current time slice. */
   #startMs: number;
   /**
-   * The number of steps since the clock was last read. It is read again after `#mayTake` steps; `#lookedMs` is the last
-   * reading.
+   * The number of steps since the clock was last read. The clock is read again after `#mayTake` steps. `#lookedMs` is
+   * the last reading.
    */
   #taken = 0;
   #mayTake = 1;
@@ -202,7 +202,8 @@ class Run<R> {
   }
 
   /**
-   * Waits for `awaited`, or yields to the event loop if it is not a promise. Then runs the next step and returns it.
+   * If `awaited` is a promise, waits for it. Otherwise yields to the event loop. Then runs the next step and returns
+   * that step.
    */
   async #next(awaited: Promise<unknown> | void): Promise<Step<R>> {
     const { clock } = this.#loop;

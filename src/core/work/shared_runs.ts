@@ -1,6 +1,6 @@
 /**
- * Coalesces concurrent calls of a task into shared runs. A call made during a run waits for the next run, because the
- * current one may already have passed the part that the caller needs.
+ * Merges concurrent calls of a task into shared runs. If a call arrives during a run, it waits for the next run. The
+ * current run may already be past the part that the caller needs.
  */
 export class SharedRuns {
   readonly #task: () => Promise<void>;

@@ -29,7 +29,7 @@ export function* outcomeOf<R>(work: R | Promise<R> | Steps<R | Promise<R>>): Ste
 }
 
 /**
- * Applies `next` to the result of the work. If the work is already finished, no generator is created, because that
+ * Applies `next` to the result of the work. If the work is already finished, no generator is created. Creating one
  * would cost more than serving a small request.
  */
 export function andThen<R, T>(work: R | Steps<R>, next: (result: R) => T): T | Steps<T> {
@@ -70,7 +70,10 @@ export function* mapSteps<T, R>(
   return made;
 }
 
-/** Starts `make` for each item, yielding between items. Returns one promise for all results, without waiting for it. */
+/**
+ * Starts `make` for each item, and yields between items. Returns one promise for all results, and does not wait for
+ * that promise.
+ */
 export function* begin<T, R>(
   items: readonly T[],
   make: (item: T) => Promise<R>,

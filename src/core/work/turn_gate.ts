@@ -1,6 +1,6 @@
 /**
- * Limits how many callers may start in each iteration of the event loop; the rest wait in arrival order. So a burst of
- * thousands, as after a node or network restart, does not block other work.
+ * Limits how many callers may start in each iteration of the event loop. The other callers wait in arrival order.
+ * Thousands of callers may arrive together after a node or network restart, and they must not block other work.
  */
 
 import { Deque } from "../collections/deque.ts";
@@ -31,7 +31,7 @@ export class TurnGate {
     return null;
   }
 
-  /** Admits waiting callers in each event loop iteration, until an iteration has none to admit. */
+  /** Admits waiting callers in each event loop iteration. Stops after an iteration with no caller to admit. */
   async #countTurns(): Promise<void> {
     do {
       await this.#nextTurn();

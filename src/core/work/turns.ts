@@ -11,10 +11,7 @@ const MIN_RECORDED_MS = 0.25;
 const PERIOD_MS = 5 * 60_000;
 /** How many long turns are kept until {@link Turns.explain} needs them. */
 const MAX_RECENT = 128;
-/**
- * The label for event loop delays that no recorded work explains. They come from unrecorded work or from other
- * processes.
- */
+/** The label for event loop delays without a recorded cause. They come from unrecorded work or from other processes. */
 const UNKNOWN = "unknown";
 
 /** A period in which work blocked the event loop, in monotonic milliseconds. */
@@ -24,8 +21,8 @@ interface Turn {
 }
 
 /**
- * Tracks the longest event loop blocking times of the last minutes, by kind of work: an API name, an HTTP path, or a
- * background task.
+ * Tracks the longest time for which each kind of work has blocked the event loop in the last minutes. A kind of work is
+ * an API name, an HTTP path, or a background task.
  */
 export class Turns {
   #periodStartMs = 0;
@@ -60,8 +57,8 @@ export class Turns {
   }
 
   /**
-   * Attributes the lateness of a timer that was due at `dueMs` and fired at `nowMs`. The longest part of the delay that
-   * no recorded work explains is recorded as "unknown". Must be called at regular intervals.
+   * Looks for the cause of a timer's delay. The timer was due at `dueMs` and fired at `nowMs`. The longest interval
+   * without recorded work is reported as "unknown". Must be called at regular intervals.
    */
   explain(dueMs: number, nowMs: number): void {
     let explainedToMs = dueMs;

@@ -42,8 +42,8 @@ interface Asset {
 let assets: ReadonlyMap<string, () => Asset> | undefined;
 
 /**
- * Builds the map of static files by public name. Every name except that of the HTML page contains a hash of the file's
- * content.
+ * Builds the map of static files by public name. Each name contains a hash of the file's content. The only exception is
+ * the HTML page.
  */
 function publish(): Map<string, () => Asset> {
   const published = new Map<string, () => Asset>();
@@ -82,8 +82,8 @@ export function pageResponse(request: Request): Response {
 }
 
 /**
- * Returns the response for a static file, or null if there is no such file. It may be cached forever, because the
- * file's name changes with its content.
+ * Returns the response for a static file, or null if there is no such file. The response may be cached forever, because
+ * the file's name changes with its content.
  */
 export function assetResponse(request: Request, name: string): Response | null {
   const asset = name === PAGE ? null : assetOf(name);

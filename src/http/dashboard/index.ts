@@ -31,7 +31,10 @@ export function registerDashboard(app: App, context: ConsoleContext, session: Se
 
 const compress = promisify(gzip);
 
-/** Responds with the history of the last hour. It is compressed, because it consists mostly of digits. */
+/**
+ * Responds with the history of the last hour. The response is compressed, because it consists mostly of digits, which
+ * compress well.
+ */
 async function historyResponse(
   { headers }: Request,
   { past, load }: ConsoleContext,

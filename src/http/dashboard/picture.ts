@@ -1,7 +1,8 @@
 /**
- * The data that the dashboard receives, as JSON in two server-sent events. `layout` is sent when the page opens and
- * whenever the metadata changes. `pulse` is sent once a second with the changing values. Arrays in a pulse follow the
- * order of the layout with the same `version`, so that names need not be sent every second.
+ * The data that the dashboard receives, as JSON in two kinds of server-sent events. A `layout` event is sent when the
+ * page opens and whenever the metadata changes. A `pulse` event is sent once a second, with the values that change. The
+ * arrays in a pulse follow the order of the layout that has the same `version`. So names do not have to be sent every
+ * second.
  */
 
 import type { OpenTransaction } from "../../admin/open_transactions.ts";
@@ -62,7 +63,10 @@ export interface MemberPicture {
   readonly assigned: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 }
 
-/** The maximum number of groups in a live update. The first ones by name are included. */
+/**
+ * The maximum number of groups in a live update. If there are more, the groups are sorted by name and the first ones
+ * are included.
+ */
 export const MAX_GROUPS = 2_000;
 
 export interface GroupPicture {
@@ -125,9 +129,11 @@ export type LocalPicture = Pick<
 export interface Pulse {
   /** The time of this update, in Unix milliseconds. */
   readonly atMs: number;
-  /** The version of the layout that defines the order of the offsets. */
+  /** The version of the layout to which this update belongs. That layout defines the order of the offsets. */
   readonly version: number;
-  /** The offset up to which the node that serves the page has applied the metadata log; -1 for `sluice dashboard`. */
+  /**
+   * The offset up to which the metadata log is applied, on the node that serves the page; -1 for `sluice dashboard`.
+   */
   readonly metadataOffset: number;
   /** The offsets of each topic, in the layout's order; null until the leaders have responded. */
   readonly offsets: readonly TopicOffsets[] | null;
@@ -140,7 +146,7 @@ export interface Pulse {
   readonly groups: readonly GroupPicture[] | null;
   /** The state of the metadata quorum; null while no controller responds. */
   readonly quorum: QuorumPicture | null;
-  /** Set when the user may not describe the quorum, or the cluster has none. */
+  /** Set if the user may not describe the quorum, or if the cluster has no quorum. */
   readonly isQuorumHidden?: true;
   /** The disk and replica sizes; null if they were not refreshed since the previous update. */
   readonly storage: StoragePicture | null;
@@ -157,7 +163,7 @@ export interface Past {
   readonly series: Readonly<Record<string, readonly (number | null)[]>>;
 }
 
-/** The response to the page's first request. It says which features the page may show besides the cluster. */
+/** The response to the page's first request. It lists the optional features that the page may show. */
 export interface Session {
   /** Whether the failure injection screen is available, which is the case only in `sluice demo`. */
   readonly demo: boolean;

@@ -1,4 +1,4 @@
-/** Filters the dashboard's data for a user: the user sees what Kafka's protocol would show them. */
+/** Filters the dashboard's data for a user. The user sees only what the Kafka protocol would show to that user. */
 
 import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
@@ -79,7 +79,7 @@ export function seriesFilter(sender: Sender, names: readonly string[]): (series:
   const seesSums = sender.has(ClusterRight.DESCRIBE) && names.map(topicOf).every(seesTopic);
   return (series) => {
     const topic = topicOf(series);
-    // A group's name may contain ">", so `out:A>B` is ambiguous: the group may be `B` or `A>B`.
+    // A group's name may contain ">", so `out:A>B` is ambiguous. The name of the group may be `B` or `A>B`.
     const [, name] = /^(?:lag|out):(.+)$/s.exec(series) ?? [];
     const groups = name === undefined ? [] : [name.slice(name.indexOf(">") + 1), ...seesSums ? [name] : []];
     return (topic === undefined ? seesSums : seesTopic(topic)) &&

@@ -1,7 +1,8 @@
 /**
- * A snapshot of a node's activity for the dashboard: rates over the last seconds and the current state, as one plain
- * object. The node uses only its own data. So traffic covers only the partitions that it leads, and groups only those
- * that it coordinates. Brokers, controllers and leaders cover the whole cluster.
+ * A snapshot of a node's activity for the dashboard, as one plain object. It holds the current state and the rates of
+ * the last seconds. The node uses only its own data. So the traffic data covers only the partitions that this node
+ * leads. The group data covers only the groups that this node coordinates. The data on brokers, controllers and leaders
+ * covers the whole cluster.
  */
 
 import type {
@@ -44,7 +45,7 @@ export interface LivePartition extends
   readonly index: number;
 }
 
-/** A topic of which this node has replicas. The rates are sums over the partitions that it leads. */
+/** A topic that has replicas on this node. The rates are sums over the partitions that this node leads. */
 export interface LiveTopic extends TrafficRates {
   readonly name: string;
   readonly isInternal: boolean;
@@ -72,7 +73,7 @@ export interface LiveGroup {
   readonly partitions: readonly LiveGroupPartition[];
 }
 
-/** A broker of the cluster, by the metadata that this node has. */
+/** A broker of the cluster, as this node's metadata describes it. */
 export interface LiveBroker {
   readonly id: number;
   readonly rack: string | null;

@@ -1,6 +1,6 @@
 /**
- * Protects a cluster whose Kafka listeners all require authentication while its HTTP port does not. Otherwise an
- * anonymous HTTP request could create a user or change a listener's configs.
+ * Protects a cluster in which all Kafka listeners require authentication but the HTTP port requires none. Without this
+ * protection, an anonymous HTTP request could create a user or change a listener's configs.
  */
 
 import { pathOf } from "../origin/url.ts";

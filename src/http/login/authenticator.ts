@@ -1,6 +1,6 @@
 /**
- * Requires a login for all HTTP requests: people log in on a page, programs with Basic (RFC 7617) or a bearer token
- * (RFC 6750), all as users of the cluster.
+ * Requires a login for all HTTP requests. People log in on a page. Programs use Basic authentication (RFC 7617) or a
+ * bearer token (RFC 6750). Both log in as users of the cluster.
  */
 
 import { BoundedLog } from "../../core/bounded_log.ts";
@@ -113,8 +113,8 @@ export class Authenticator {
     const form = new URLSearchParams(await request.text());
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
-    // Reads the password digest before checking the password. If the password changes during the check, the session is
-    // then tied to the old one and is invalid.
+    // Reads the password digest before checking the password. If the password changes during the check, the session
+    // keeps the digest of the old password and is therefore invalid.
     const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {
@@ -161,15 +161,17 @@ function unauthorized(request: Request, path: string, detail: string): Response 
     return new Response(null, { status: 303, headers: { location, "cache-control": "no-store" } });
   }
   const response = refusal(request, 401, detail);
-  // Omits the challenge for browser requests. Otherwise a request from a page's script would open the browser's own
-  // password dialog.
+  // Omits the authentication challenge for browser requests. With a challenge, a request from a page's script would
+  // open the browser's own password dialog.
   if (!request.headers.has("sec-fetch-mode")) {
     response.headers.set("www-authenticate", 'Basic realm="sluice", charset="UTF-8"');
   }
   return response;
 }
 
-/** Whether the browser uses TLS, with this node or with a proxy in front of it. */
+/**
+ * Returns whether the browser's connection uses TLS. The connection may end at this node or at a proxy in front of it.
+ */
 function isSecure({ url, headers }: Request): boolean {
   return url.startsWith("https:") || headers.get("x-forwarded-proto") === "https" ||
     headers.get("origin")?.startsWith("https:") === true;

@@ -28,7 +28,10 @@ export type Identify = (
 export interface AuthorizationParts {
   /** The endpoints that need no login: "health", "metrics", or both. */
   readonly open: readonly string[];
-  /** Returns a value whose identity changes whenever users or their permissions may have changed. */
+  /**
+   * Returns a version token that is compared by identity. A different value is returned whenever users or their
+   * permissions may have changed.
+   */
   metadata(): unknown;
   readonly digestOf: DigestOf;
   /** Returns whether a client has a permission, and logs a denial. */

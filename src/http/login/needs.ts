@@ -8,7 +8,7 @@ import { isRegistryPath } from "../registry/paths.ts";
 import { matcherOf } from "../rest/match.ts";
 import { matchRoute } from "../rest/routes.ts";
 
-/** A permission that a request needs. If `name` is null, it is needed on the cluster or on all topics. */
+/** A permission that a request needs. If `name` is null, the permission is needed on the cluster or on all topics. */
 export interface Need {
   readonly right: Right;
   readonly name: string | null;
@@ -20,8 +20,8 @@ const ALL: readonly Right[] = [ClusterRight.DESCRIBE, TopicRight.DESCRIBE];
 const UNKNOWN: readonly Need[] = [{ right: ClusterRight.ALTER, name: null }];
 
 /**
- * The dashboard paths that need only DESCRIBE on the cluster or on some topic, because their content is filtered per
- * user.
+ * The dashboard paths whose content is filtered per user. They need only DESCRIBE on the cluster or on at least one
+ * topic.
  */
 const DASHBOARD = ["/", "/dashboard/events", "/dashboard/history"];
 const SOME_SIGHT: readonly Need[] = [{ right: ClusterRight.DESCRIBE, name: null, orAnyTopic: true }];
@@ -49,7 +49,7 @@ const NAMED_BY: Readonly<Record<number, string>> = {
 
 /** All permissions that a request needs. The percent-escapes in `pathname` must be valid. */
 export function needsOf(method: string, pathname: string): readonly Need[] {
-  // The schema registry checks permissions on topics itself, because its paths name subjects.
+  // The schema registry does its own check of topic permissions, because its paths contain subjects instead of topics.
   if (isRegistryPath(pathname)) return [];
   if (DASHBOARD.includes(pathname) && (method === "GET" || method === "HEAD")) return SOME_SIGHT;
   const { entry, params } = matchRoute(method, pathname) ?? matchPage(method, pathname) ?? {};

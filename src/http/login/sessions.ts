@@ -15,13 +15,13 @@ const MAX_SESSIONS = 10_000;
 /** A user who has logged in with the correct password. */
 export interface LoggedIn {
   readonly principal: Principal;
-  /** The digest of the password, from {@link DigestOf} before the password was checked. */
+  /** The digest that {@link DigestOf} returned before the password was checked. */
   readonly digest: string | null;
 }
 
 /**
- * Returns a value that changes with the user's password; null for an unknown user. A login also passes the password
- * that the user entered, for servers that store no passwords.
+ * Returns a value that changes when the user's password changes. Returns null for an unknown user. During a login, the
+ * caller also passes the entered password, because some servers store no passwords.
  */
 export type DigestOf = (name: string, password?: string) => string | null;
 

@@ -12,7 +12,9 @@ type WritePage = (format: MetricsFormat, seesGroup?: SeesGroup) => PagePieces | 
 
 export class SharedPages {
   readonly #write: WritePage;
-  /** The page builds that are queued but not started, by format. New requests share them. */
+  /**
+   * The page builds that are queued but not started, by format. A new request uses the queued build if there is one.
+   */
   readonly #next = new Map<MetricsFormat, Promise<PagePieces>>();
   /** Settles when the most recently queued page build is complete. The next build waits for it. */
   #last: Promise<unknown> = Promise.resolve();

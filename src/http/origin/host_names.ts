@@ -28,9 +28,9 @@ export function isOurHost(host: string, names: readonly string[]): boolean {
 }
 
 /**
- * Matches domain suffixes that do not exist in public DNS. These are the reserved ones (RFC 6761, RFC 6762 with its
- * appendix G, RFC 8375), Kubernetes suffixes, and the service names in Sluice's and Kafka's manifests. The pods of a
- * StatefulSet have host names that end with such a service name.
+ * Matches domain suffixes that do not exist in public DNS. These are the reserved suffixes (RFC 6761, RFC 6762 with its
+ * appendix G, RFC 8375), Kubernetes suffixes, and the service names in Sluice's and Kafka's manifests. Service names
+ * are included because the host name of a StatefulSet's pod ends with one.
  */
 const PRIVATE_ENDING =
   /(^|\.)(local|localhost|test|home\.arpa|internal|intranet|private|corp|home|lan|svc|sluice|kafka)$/;
@@ -38,8 +38,8 @@ const PRIVATE_ENDING =
 const PUBLIC_ENDING = /\.([a-z]+|xn--[a-z0-9-]+)$/;
 
 /**
- * Whether a Host header is a name that nobody can register, such as a service name in Compose or Kubernetes. A page
- * from another site cannot have such a host.
+ * Returns whether a Host header is a name that nobody can register in public DNS, such as a service name in Compose or
+ * Kubernetes. A page from another site cannot have such a host.
  */
 export function isPrivateHost(host: string): boolean {
   const name = withoutDot(HOST.exec(host)?.[1]?.toLowerCase() ?? ".");
@@ -52,8 +52,8 @@ function withoutDot(name: string): string {
 }
 
 /**
- * The host names of the cluster: the advertised ones, this machine's, the one in `http.listen`, and
- * `http.allowed.hosts`. Advertised names may change while the node runs.
+ * Returns the host names of the cluster. These are the advertised names, the name of this machine, the host in
+ * `http.listen`, and the names in `http.allowed.hosts`. Advertised names may change while the node runs.
  */
 export function hostNames(
   { config, image }: Pick<HttpContext, "config" | "image">,

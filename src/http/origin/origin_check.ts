@@ -1,5 +1,5 @@
 /**
- * Checks the Host and Origin headers of every request, even without a login, because any web page in a user's browser
+ * Checks the Host and Origin headers of every request, even if no login is required. Any web page in a user's browser
  * can send requests to this port.
  *
  * The Host check prevents DNS rebinding, where a site points its own domain at 127.0.0.1. The Origin check prevents
@@ -18,8 +18,8 @@ export interface OriginOptions {
   /** Other origins whose pages have full access, such as `https://console.example`. */
   readonly origins: readonly string[];
   /**
-   * The command-line flag that allows a host name, mentioned in the error message. Set by servers that have no
-   * `http.allowed.hosts` config.
+   * The command-line flag that allows a host name. The error message mentions this flag. It is set by servers that have
+   * no `http.allowed.hosts` config.
    */
   readonly hostFlag?: string;
 }
@@ -65,8 +65,8 @@ export class OriginCheck {
         headers: { allow },
       });
     }
-    // Accepts a request without a Host header. It cannot come from a browser, and load balancers send such health
-    // checks.
+    // Accepts a request without a Host header. Browsers always send that header, but the health checks of load
+    // balancers may omit it.
     const host = headers.get("host") || null;
     if (host !== null && host !== this.#lastHost && !isHost(host)) {
       throw new Problem(400, `invalid Host header "${host}"; expected HOST or HOST:PORT`);
@@ -100,8 +100,8 @@ export class OriginCheck {
     if (origin !== null && (isOurOrigin(origin, headers, host) || this.#options.origins.includes(origin))) {
       return;
     }
-    // Lets link navigations and preflight requests pass. The preflight response has no CORS headers, so the browser
-    // itself rejects the origin.
+    // Allows preflight requests, and requests from a user who follows a link. The preflight response has no CORS
+    // headers, so the browser itself rejects the origin.
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,

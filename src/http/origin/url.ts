@@ -1,7 +1,7 @@
 /**
- * Normalizes the URL of a request. Runtimes provide it in different forms, and two parsers may read the same text as
- * different paths: some read `/a/..\health` as `/health`. So the URL is parsed once, and login, permissions and routes
- * all use the result.
+ * Normalizes the URL of a request. Runtimes provide the URL in different forms, and two parsers may read the same text
+ * as different paths. For example, some read `/a/..\health` as `/health`. So the URL is parsed only once. The login,
+ * the permission check and the router all use that result.
  */
 
 /** Matches URLs that need no normalization, because every parser reads them in the same way. Nearly all URLs match. */

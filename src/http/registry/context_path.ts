@@ -11,10 +11,7 @@ interface Target {
   readonly query: URLSearchParams;
 }
 
-/**
- * Removes the context prefix from a request's path, and qualifies the subjects in the request with that context
- * instead.
- */
+/** Removes the context prefix from a request's path. Adds that context to the subject names in the request instead. */
 export function inContext(path: string, query: URLSearchParams): Target {
   const match = /^\/contexts\/([^/]+)(\/.+)$/s.exec(path);
   if (match === null) return { path, query };

@@ -1,6 +1,6 @@
 /**
- * Reads the fields of a JSON request body. As in Confluent's registry, strings are accepted for numbers and booleans
- * and vice versa, because many clients send such values.
+ * Reads the fields of a JSON request body. As in Confluent's registry, a string is accepted in place of a number or
+ * boolean. A number or boolean is also accepted in place of a string. Many clients send such values.
  */
 
 import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";

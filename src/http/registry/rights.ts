@@ -1,4 +1,4 @@
-/** Permissions in the schema registry: the permissions on a topic apply to its subjects. */
+/** Checks permissions in the schema registry. A subject has the same permissions as its topic. */
 
 import { parseSubject, topicOf } from "../../registry/subjects.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
@@ -14,13 +14,13 @@ export function maySeeShared(sender: Sender): boolean {
   return sender.has(ClusterRight.DESCRIBE) || sender.has(ClusterRight.DESCRIBE_CONFIGS);
 }
 
-/** Throws when the sender may not see a subject, or the settings of a context or the registry. */
+/** Throws if the sender may not see `subject`. Also used for the settings of a context or of the whole registry. */
 export function demandSight(sender: Sender, subject: string | null): void {
   if (!isShared(subject)) sender.demand(TopicRight.DESCRIBE, topicOf(subject!));
   else if (!sender.has(ClusterRight.DESCRIBE)) sender.demand(ClusterRight.DESCRIBE_CONFIGS);
 }
 
-/** Throws when the sender may not change a subject, or the settings of a context or the registry. */
+/** Throws if the sender may not change `subject`. Also used for the settings of a context or of the whole registry. */
 export function demandChange(sender: Sender, subject: string | null): void {
   if (isShared(subject)) {
     if (!sender.has(ClusterRight.ALTER)) sender.demand(ClusterRight.ALTER_CONFIGS);

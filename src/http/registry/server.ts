@@ -75,8 +75,8 @@ export class RegistryServer {
   }
 
   async #bodyOf(request: Request): Promise<unknown> {
-    // Requires JSON, because a page of another origin can send text/plain and forms without a preflight request, but
-    // not JSON (CORS).
+    // Requires JSON, because a page of another origin cannot send JSON without a preflight request (CORS). Such a page
+    // can send text/plain and forms without one.
     if (!ACCEPTED_TYPES.includes(contentTypeOf(request))) {
       throw new RegistryError(415, "HTTP 415 Unsupported Media Type");
     }

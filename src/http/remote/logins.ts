@@ -9,7 +9,10 @@ import { BrokerError } from "../../client/errors.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
 
-/** The maximum number of users with open connections; beyond it, the user who was idle longest must log in again. */
+/**
+ * The maximum number of users with open connections. If there are more, the user who has been idle the longest must log
+ * in again.
+ */
 const MAX_USERS = 100;
 /** How long a password counts as valid before the cluster is asked again, in milliseconds. */
 const RECHECK_MS = 60_000;
@@ -43,7 +46,10 @@ export class Logins {
     this.#secret = random.bytes(32);
   }
 
-  /** The digest of a password. Without a password, the digest of the user's current login, or null. */
+  /**
+   * Returns the digest of `password`. If no password is given, returns the digest of the user's current login. Returns
+   * null if the user is also not logged in.
+   */
   digestOf(name: string, password?: string): string | null {
     if (password === undefined) return this.#users.get(name)?.digest ?? null;
     return createHmac("sha256", this.#secret).update(JSON.stringify([name, password])).digest("hex");

@@ -155,7 +155,10 @@ function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entranc
   };
 }
 
-/** A query of a store is a GET, but writes a record. A route with a dry run is checked when its body has been read. */
+/**
+ * Returns true if a request always counts as a change. This includes a store query, which is a GET but writes a record.
+ * A route with a dry run is checked later, after its body has been read.
+ */
 function alwaysChanges(method: string, path: string): boolean {
   const route = matchRoute(method, path)?.entry;
   return method === "GET" ? route?.operationId === "queryStore" : route?.isDryRun === undefined;

@@ -71,7 +71,7 @@ export class Site {
     this.#registry = registry;
     const app = this.#app;
     // Rejects the search for hanging transactions if the user cannot see all topics. The search skips hidden topics, so
-    // it would wrongly report none.
+    // it would wrongly report that no transaction hangs.
     app.use("/cluster/hanging-transactions/*", async (_, next) => {
       // Ignores a failure of this check, because the route itself reports an unreachable cluster.
       if (await isHidden(cluster, "__consumer_offsets").catch(() => false)) {

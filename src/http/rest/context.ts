@@ -43,7 +43,7 @@ export class RestContext {
   readonly bodies: BodyReader;
   readonly #readable: ReadableRecords;
   readonly seats = new Seats();
-  /** The pool of idle Kafka clients for requests that need a client to themselves. */
+  /** The pool of idle Kafka clients, for requests that need exclusive use of a client. */
   readonly #idle: Cluster[] = [];
   readonly #opened = new Set<Cluster>();
   readonly #stopTasks = new Set<() => void>();
@@ -94,8 +94,8 @@ export class RestContext {
   }
 
   /**
-   * Runs `use` with a pooled Kafka client that no other request uses meanwhile. Brokers respond in order, so on a
-   * shared client one slow request would block all later ones. Examples are a waiting Fetch, a JoinGroup, and a request
+   * Runs `use` with exclusive access to a pooled Kafka client. Brokers respond in order, so on a shared client one slow
+   * request would block all later ones. Examples of slow requests are a waiting Fetch, a JoinGroup, and a request
    * forwarded to an unreachable controller.
    */
   async alone<T>(use: (cluster: Cluster) => Promise<T>, limiter = this.controlling): Promise<T> {

@@ -59,7 +59,10 @@ export function openApiOf(routes: readonly Route[], info: DocumentInfo): Tree {
   };
 }
 
-/** Walks a JSON tree and adds each named schema that it refers to into `components`. Returns a copy of the tree. */
+/**
+ * Walks a JSON tree and collects all named schemas that the tree refers to. Adds these schemas to `components`, and
+ * returns a copy of the tree.
+ */
 function collect(value: unknown, components: Map<string, JsonSchema>): unknown {
   if (Array.isArray(value)) return value.map((one) => collect(one, components));
   if (typeof value !== "object" || value === null) return value;

@@ -32,7 +32,7 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   readonly path: string;
   /**
    * The permissions that a sender needs when login is enabled. They are checked for the topic and the group in the
-   * path. If the path has no topic, topic permissions are needed for all topics.
+   * path. If the path has no topic, the sender needs each topic permission on all topics.
    */
   readonly needs: readonly Right[];
   /** The route's name in clients that are generated from the OpenAPI document. */
@@ -64,7 +64,7 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   handle(input: RouteInput<P, Q, B>, rest: RestContext): Promise<Reply<NoInfer<R>>> | Reply<NoInfer<R>>;
 }
 
-/** A route without its types, for lists of routes. */
+/** A route with its type parameters erased, so that different routes fit into one list. */
 // deno-lint-ignore no-explicit-any -- the types met when the route was declared
 export type Route = RouteDefinition<any, any, any, any>;
 

@@ -25,7 +25,7 @@ export function refused(error: AppendError, message: string): AppendRefused {
 }
 
 export class AppendCheck {
-  /** If the append is a duplicate, the batch that was written earlier. The other result fields are then unused. */
+  /** The original batch, if the append is a duplicate. The other result fields are unused in that case. */
   duplicate: WrittenBatch | null = null;
   /** The number of offsets that the checked batches occupy. */
   offsetsTaken = 0;
@@ -55,7 +55,10 @@ export class AppendCheck {
     this.#verify = { maxBytes: config.maxMessageBytes, fromProducer: true };
   }
 
-  /** Checks all batches of `cursor`. Returns null if they may be appended, and also if {@link duplicate} is set. */
+  /**
+   * Checks all batches of `cursor`. Returns null if they may be appended. Also returns null for a duplicate, and then
+   * sets {@link duplicate}.
+   */
   run(cursor: BatchCursor, options: AppendOptions, nowMs: number): AppendRefused | null {
     const { origin = "client", checked } = options;
     const sent = checked ?? this.#sent;

@@ -58,7 +58,7 @@ export interface RefusedRecord {
 
 /** The result of checking a batch whose records are all valid. */
 export interface SoundRecords {
-  /** A corrected copy of the batch, if the batch could not be corrected in place; otherwise null. */
+  /** A corrected copy of the batch. It is null unless the batch needed a correction that was not possible in place. */
   readonly rewritten: Uint8Array | null;
   /** The largest timestamp of the records. */
   readonly maxTimestamp: Long;
@@ -67,7 +67,8 @@ export interface SoundRecords {
 export type AppendResult = Appended | AppendRefused;
 
 /**
- * The source of the batches: a client may not send control records, and its producer's sequence numbers are checked.
+ * The source of the batches. If the source is a client, control records are rejected and the producer's sequence
+ * numbers are checked.
  */
 export type AppendOrigin = "client" | "coordinator" | "raft";
 
@@ -77,8 +78,9 @@ export interface AppendOptions {
   /** "client" by default. */
   readonly origin?: AppendOrigin | undefined;
   /**
-   * The result of the coordinator's verification of a transactional batch (KIP-890). Null means that the transaction
-   * was already open in this log, and must still be open. If the guard is undefined, the batch is not checked.
+   * The result of verifying a transactional batch with the coordinator (KIP-890). Null means that verification was
+   * skipped because the transaction was open in this log. The transaction must then still be open at the append.
+   * Undefined means that the batch is not checked.
    */
   readonly guard?: VerificationGuard | null | undefined;
   /** The result of `checkInSlices`, for a batch whose records were checked before the append. */

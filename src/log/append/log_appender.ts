@@ -1,6 +1,6 @@
 /**
- * Appends record batches to the end of a log, as its leader or as a follower, and rolls its segments. All batches of
- * an append are written, with one write, or none.
+ * Appends record batches to the end of a log, on a leader or a follower, and rolls the log's segments. An append either
+ * writes all its batches with one write, or writes nothing.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -101,8 +101,8 @@ export class LogAppender {
     const checked = checkFollowerBatches(records, logEndOffset);
     if ("error" in checked) return checked;
     const { baseOffset, lastOffset, maxTimestamp } = checked;
-    // Compaction on the leader may have left an offset gap that is larger than one segment can span. In that case,
-    // starts the next segment after the gap.
+    // Compaction on the leader may have left an offset gap that exceeds the offset range of one segment. In that case,
+    // the next segment starts after the gap.
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
@@ -168,8 +168,8 @@ export class LogAppender {
   roll(): void {
     const { segments, flusher, producers, state: { logEndOffset } } = this.#parts;
     const old = segments.active;
-    // Does not roll if the new segment would have the same base offset as the active one. Even a non-empty segment can
-    // be in this state, if all its batches have wrong offsets.
+    // Does not roll if the new segment would have the same base offset as the active one. This can happen even if the
+    // active segment is not empty, when all its batches have wrong offsets.
     if (logEndOffset === old.baseOffset) return;
     segments.begin(logEndOffset);
     old.seal();

@@ -22,7 +22,10 @@ export function mustRoll(
     times.sizeBytes + TIME_INDEX_ENTRY_BYTES > config.segmentIndexBytes;
 }
 
-/** Detects when a segment has reached the age of `segment.ms`, minus a random part of `segment.jitter.ms`. */
+/**
+ * Detects when a segment has reached its maximum age. That age is `segment.ms` minus a random part of
+ * `segment.jitter.ms`.
+ */
 export class RollClock {
   readonly #context: LogContext;
   #config: LogConfig;
@@ -46,8 +49,8 @@ export class RollClock {
   }
 
   /**
-   * Returns true if `active` must roll because `timestampMs` is too long after the timestamp of its first batch. Record
-   * timestamps are used if present, so that all replicas roll at the same offset.
+   * Returns true if `active` must roll because of its age. The age is the time from the segment's first batch to
+   * `timestampMs`. Record timestamps are used if present, so that all replicas roll at the same offset.
    */
   isDue(active: Segment, timestampMs: Long): boolean {
     if (active.sizeBytes === 0) return false;
@@ -57,8 +60,8 @@ export class RollClock {
   }
 
   /**
-   * Returns true if `active` has records and was created too long ago. It uses the clock, not record timestamps:
-   * otherwise a segment that is being filled with old records would count as old at once.
+   * Returns true if `active` has records and was created too long ago. The check uses the clock instead of record
+   * timestamps. With record timestamps, a segment that is being filled with old records would count as old at once.
    */
   isOld(active: Segment): boolean {
     return active.sizeBytes > 0 && this.#context.clock.monotonicMs() - active.createdMs > this.#limitMs;

@@ -1,6 +1,6 @@
 /**
  * Validates the records inside a client's batch, as Kafka's leaders do. A valid checksum proves only that the records
- * arrived unchanged. If the records are valid, wrong header fields are corrected.
+ * arrived unchanged. If the records are valid but a field of the batch header is wrong, that field is corrected.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -81,8 +81,8 @@ export class SentRecords implements SoundRecords {
   }
 
   /**
-   * Checks the records in `bytes`, starting at `from`. Like {@link checkInSteps}, but without steps, because a
-   * generator costs more than checking a few records.
+   * Checks the records in `bytes`, starting at `from`. This is the synchronous form of {@link checkInSteps}. For a few
+   * records, a generator would cost more than the check itself.
    */
   #checkNow(bytes: Uint8Array, from: number, wanted: Wanted): AppendRefused | null {
     this.#walk.begin(from);
@@ -108,7 +108,10 @@ export class SentRecords implements SoundRecords {
     return refusal;
   }
 
-  /** Checks the encoding of further records, until `count` records of the batch are checked in total. */
+  /**
+   * Continues to check the encoding of the batch's records. Stops when the total number of checked records reaches
+   * `count`.
+   */
   #pass(bytes: Uint8Array, count: number, { batch }: Wanted): AppendRefused | null {
     const walk = this.#walk;
     try {
@@ -148,8 +151,8 @@ export class SentRecords implements SoundRecords {
 }
 
 /**
- * Corrects the batch's max timestamp. Some clients omit it, including Go clients before 2025, and retention would then
- * treat the records as old.
+ * Corrects the batch's max timestamp. Some clients omit it, including Go clients before 2025. Without the correction,
+ * retention would treat their records as old.
  */
 function mendTimestamps(batch: BatchView, maxTimestampMs: Long): void {
   if (batch.maxTimestamp === maxTimestampMs && batch.timestampType === "CreateTime") return;
@@ -157,8 +160,8 @@ function mendTimestamps(batch: BatchView, maxTimestampMs: Long): void {
 }
 
 /**
- * Returns true if `timestamp` is within the topic's limits. It is also allowed if it is absent or the topic uses
- * LogAppendTime.
+ * Returns true if `timestamp` is within the topic's limits. Also returns true if the record has no timestamp, or if the
+ * topic uses LogAppendTime.
  */
 function isAllowed(timestamp: Long, config: LogConfig, nowMs: number): boolean {
   if (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP) return true;
@@ -233,7 +236,10 @@ function tooLarge(maxBytes: number): AppendRefused {
   return { error: "message-too-large", message };
 }
 
-/** Reports the first record of a compressed batch that is larger than `maxBytes`; null when there is none. */
+/**
+ * Reports the first record that is larger than `maxBytes` in a compressed batch. Returns null if there is no such
+ * record.
+ */
 function* checkSizes(
   payload: Uint8Array,
   batch: BatchView,

@@ -21,8 +21,8 @@ export class BatchReader {
   /** The current batch, valid until the next {@link fill}. */
   readonly batch: BatchView;
   /**
-   * Why reading stopped at an invalid batch; null if it did not. The reader also checks the base offset, because no
-   * checksum covers it.
+   * The reason why reading stopped at an invalid batch; null if no invalid batch was found. The reader also checks the
+   * base offset, because no checksum covers that field.
    */
   fault: BatchFault | "an out-of-order offset" | null = null;
   /** How many bytes were read from the file. */

@@ -1,11 +1,12 @@
 /**
  * Compacts a log (`cleanup.policy=compact`): only the last record of each key stays, with its offset, timestamp and
- * headers. A pass first reads the dirty records into a map from each key to its last offset. Then it copies every
- * segment, leaving out records whose key has a later offset in the map. When the map is full, the rest waits for the
- * next pass. Compaction works in steps, so that appends and fetches continue meanwhile.
+ * headers. A pass first reads the dirty records and builds a map from each key to its last offset. Then the pass copies
+ * every segment. It leaves out a record if the map has a later offset for the record's key. If the map becomes full,
+ * the remaining dirty records wait for the next pass. Compaction works in steps, so that appends and fetches continue
+ * meanwhile.
  *
- * A copy ends at the same offset as the original: the last batch of a segment stays, without records if necessary.
- * Otherwise recovery and verification would mistake removed records for lost ones.
+ * The last batch of a segment always stays, even if it has no records left. So a copy ends at the same offset as its
+ * original. Otherwise recovery and verification would mistake removed records for lost ones.
  */
 
 import type { ByteQuota } from "../../core/work/byte_quota.ts";
@@ -62,8 +63,8 @@ export interface CompactionResult {
 }
 
 /**
- * "interrupted" means that the log was truncated or closed during the pass, or that compaction must wait. Segments that
- * were already replaced stay replaced.
+ * The result of a pass. "interrupted" means that the log was truncated or closed during the pass, or that compaction
+ * must wait. An interruption does not undo the segments that were already compacted.
  */
 export type CompactionOutcome = "done" | "interrupted" | "damaged";
 
@@ -195,8 +196,8 @@ class Compaction {
    */
   *#putBatch(batch: BatchView): Steps<boolean> {
     const { firstDirtyOffset } = this.#plan;
-    // Skips already compacted batches, control batches and empty batches. An empty batch may have no transaction
-    // marker, because earlier versions removed the marker together with the transaction's last record.
+    // Skips already compacted batches, control batches and empty batches. An empty batch may belong to a transaction
+    // whose marker is gone. Earlier versions removed the marker together with the transaction's last record.
     if (batch.lastOffset < firstDirtyOffset || batch.isControl || batch.recordsCount === 0) return true;
     if (batch.isTransactional) {
       this.#outcomes ??= yield* TxnOutcomes.load(this.#log, firstDirtyOffset, this.#options.quota);
@@ -216,7 +217,7 @@ class Compaction {
       }
     } catch (error) {
       // Ignores a batch that cannot be decoded. The producer wrote it that way, so consumers cannot read it either. The
-      // batch stays in the log, and its keys replace no earlier records.
+      // batch stays in the log, and no earlier record is removed because of its keys.
       if (!(error instanceof DecodeError)) throw error;
       return true;
     }
@@ -288,8 +289,8 @@ class Compaction {
       return true;
     } finally {
       compacted.pins--;
-      // Removes the new segment's file only if it still ends in `.cleaned`. After a rename, it may be the only
-      // remaining copy of the records.
+      // Removes the new segment's file only if its name still ends in `.cleaned`. A file that was already renamed may
+      // be the only remaining copy of the records.
       const path = compacted.path(LOG_SUFFIX);
       if (path.endsWith(CLEANED_SUFFIX)) {
         yield shrinkGradually(context, path);
@@ -299,8 +300,8 @@ class Compaction {
   }
 
   /**
-   * Whether a batch is the first of a leader epoch, not counting the first batch of the log. Must be called once for
-   * each batch, in order.
+   * Returns whether a batch is the first of a leader epoch. Returns false for the first batch of the log. Must be
+   * called once for each batch, in order.
    */
   #beginsEpoch({ baseOffset, partitionLeaderEpoch }: BatchView): boolean {
     if (partitionLeaderEpoch === this.#copiedEpoch) return false;
@@ -338,8 +339,8 @@ class Compaction {
 }
 
 /**
- * Copies the index entry of an aborted transaction if `marker` is its abort marker. The entry must stay as long as the
- * marker does; otherwise consumers would see a transaction without an end.
+ * If `marker` is an abort marker, copies the index entry of its transaction. The entry must stay as long as the marker
+ * stays. Otherwise consumers would see a transaction without an end.
  */
 function keepAbortedTxn(segment: Segment, writer: SegmentWriter, marker: BatchView): void {
   const { abortedTxns } = segment;

@@ -75,16 +75,16 @@ export class CompactionRunner {
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
   /**
-   * Damaged logs, each with the number of repairs it had when it failed. Compaction skips such a log until it is
-   * repaired or the node restarts.
+   * The damaged logs. The value is the log's repair count at the time when its compaction failed. Compaction skips such
+   * a log until it is repaired or the node restarts.
    */
   readonly #uncleanable = new Map<PartitionLog, number>();
   /** Logs whose last compaction found the disk full or could not open a file. */
   readonly #short = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
   /**
-   * True if, after the last pass, the log had at least as much dirty data as before. Compaction is then falling behind
-   * the producers, and stops pausing for clients.
+   * True if the last pass did not reduce the log's dirty data. Compaction is then falling behind the producers, and no
+   * longer pauses for clients.
    */
   #isUrgent = false;
   #running: Promise<void> | null = null;
@@ -228,8 +228,8 @@ export class CompactionRunner {
   }
 
   /**
-   * Runs a compaction task for `log`. Returns null after a disk error, for example because the log was closed. The log
-   * stays online, because clients can still use a log that cannot be compacted.
+   * Runs a compaction task for `log`. Returns null after a disk error, which can also mean that the log was closed. The
+   * error does not take the log offline, because clients can still use a log that cannot be compacted.
    */
   async #attempt<T>(log: PartitionLog, task: () => Promise<T>): Promise<T | null> {
     try {

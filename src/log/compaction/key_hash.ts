@@ -1,7 +1,7 @@
 /**
- * A keyed 128-bit hash of record keys: Chaskey (Mouha et al., SAC 2014; ISO/IEC 29192-6), which works on 32-bit words
- * as JavaScript does. Compaction treats two keys with the same hash as one key. So the hash needs a secret, so that
- * nobody can construct a collision, and enough bits that collisions never happen by accident.
+ * A keyed 128-bit hash of record keys: Chaskey (Mouha et al., SAC 2014; ISO/IEC 29192-6). Like JavaScript, Chaskey
+ * works on 32-bit words. Compaction treats two keys with the same hash as one key, so collisions must not happen. The
+ * secret prevents anybody from constructing a collision. The large number of bits prevents accidental collisions.
  *
  * Measured with keys of 15 bytes: 33 ns. MD5, which Kafka uses, takes 2,100 ns with node:crypto.
  */
@@ -17,8 +17,8 @@ export class KeyHash {
   h3 = 0;
   readonly #secret: Int32Array;
   /**
-   * Chaskey's two subkeys: the secret multiplied by x and by x squared. The first is used if the last block is full,
-   * the second if it is padded.
+   * Chaskey's two subkeys. The first is the secret multiplied by x, and is used if the last block is full. The second
+   * is the secret multiplied by x squared, and is used if the last block is padded.
    */
   readonly #whole: Int32Array;
   readonly #padded: Int32Array;
@@ -31,7 +31,7 @@ export class KeyHash {
     this.#padded = doubled(this.#whole);
   }
 
-  /** Hashes the bytes from `from` up to `to` into {@link h0} to {@link h3}. */
+  /** Hashes the bytes in the range [`from`, `to`). Stores the result in the fields {@link h0} to {@link h3}. */
   update(bytes: Uint8Array, from: number, to: number): void {
     const secret = this.#secret;
     let v0 = secret[0]!;
@@ -88,7 +88,10 @@ function word(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 
-/** Reads four bytes, little-endian. The input ends at `to`; after that it is padded with one byte 1 and then zeros. */
+/**
+ * Reads four bytes, little-endian. The input ends at `to`. Beyond that position, the first byte reads as 1 and all
+ * further bytes read as 0.
+ */
 function paddedWord(bytes: Uint8Array, at: number, to: number): number {
   if (at + 4 <= to) return word(bytes, at);
   let value = 0;

@@ -25,7 +25,7 @@ export interface OffsetMapSize {
 }
 
 export class OffsetMap {
-  /** The map has the keys of all dirty records up to this offset, and says nothing about later ones. */
+  /** The map covers the dirty records up to this offset. It has no information about later records. */
   latestOffset = -1;
   /** The maximum number of keys in the map. */
   readonly capacity: number;

@@ -1,6 +1,6 @@
 /**
- * Decides which records of a batch compaction keeps (KIP-534 for tombstones and markers), and builds the batch that
- * holds them.
+ * Decides which records of a batch survive compaction, and builds a batch with these records. Tombstones and markers
+ * follow KIP-534.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -52,12 +52,12 @@ export class BatchFilter {
   recordsRead = 0;
   recordsKept = 0;
   readonly #rules: RetentionRules;
-  /** Producers with a retained transactional batch since their last marker. */
+  /** The producers for which a transactional batch was retained after their last marker. */
   readonly #inTxn = new Set<Long>();
   #batch = new BatchView(new Uint8Array(0));
   /**
-   * The result for the current batch, if it was decided without filtering its records: the batch to keep, or null to
-   * drop it. Otherwise undefined.
+   * The decision for the current batch. A batch value means that this batch is kept. Null means that the batch is
+   * dropped. Undefined means that its records must be filtered one by one.
    */
   #verdict: BatchView | null | undefined = null;
   #cursor: RecordCursor | null = null;
@@ -154,8 +154,8 @@ export class BatchFilter {
   }
 
   /**
-   * Returns the retained part of the batch: the batch itself, a new batch, or null. A new batch is valid only until the
-   * next batch is checked.
+   * Returns the retained part of the batch. This is the unchanged batch, a new batch, or null if nothing is retained. A
+   * new batch is valid only until the next batch is checked.
    */
   finish(): BatchView | null | Promise<BatchView> {
     const { isTransactional, isControl, producerId } = this.#batch;
@@ -189,8 +189,8 @@ export class BatchFilter {
   }
 
   /**
-   * Builds a batch with only the retained records. Their bytes are copied unchanged, because they are relative to the
-   * batch's base offset and base timestamp, which stay the same. The next batch reuses the memory.
+   * Builds a batch with only the retained records. Their bytes can be copied unchanged, because the batch keeps its
+   * base offset and base timestamp. The next batch reuses the memory.
    */
   #withKept(batch: BatchView, payload: Uint8Array): BatchView | Promise<BatchView> {
     const kept = this.#kept;
@@ -236,8 +236,8 @@ export class BatchFilter {
   }
 
   /**
-   * Drops all records of a batch. Returns the empty header if this is the producer's latest batch, to preserve its
-   * sequence number. Otherwise returns null.
+   * Drops all records of a batch. If this is the producer's latest batch, returns a header without records, which
+   * preserves the sequence number. For any other batch, returns null.
    */
   #nothingOf(batch: BatchView): BatchView | null {
     if (batch.producerId < 0) return null;
@@ -247,7 +247,8 @@ export class BatchFilter {
 
   /**
    * Decides whether to keep a transaction marker. The marker stays while any batch of its transaction stays, even an
-   * empty one; otherwise Kafka would treat the transaction as open. After that, it stays for `delete.retention.ms`.
+   * empty batch. Otherwise Kafka would treat the transaction as open. When the last batch is gone, the marker still
+   * stays for `delete.retention.ms`.
    */
   #judgeControl(batch: BatchView): BatchView | null {
     const { producers, nowMs, deleteRetentionMs } = this.#rules;

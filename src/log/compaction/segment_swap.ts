@@ -1,8 +1,8 @@
 /**
- * Replaces segments with their compacted copy, so that a crash at any moment leaves either the originals or the copy.
- * The copy is written as `.cleaned`. Once durable, it is renamed to `.swap`, and from then on it is the valid version.
- * Then the originals are deleted and the copy gets its final name. Opening the log finishes an interrupted swap:
- * `.cleaned` is dropped, `.swap` wins.
+ * Replaces segments with their compacted copy. A crash at any moment leaves either the originals or the copy. The copy
+ * is written with the suffix `.cleaned`. When the copy is durable, it is renamed to `.swap` and becomes the valid
+ * version. Then the originals are deleted and the copy gets its final name. If a swap is interrupted, it is finished
+ * when the log is opened: a `.cleaned` file is deleted, and a `.swap` file replaces the originals.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -24,8 +24,8 @@ import { scanBatches } from "../recovery/segment_scan.ts";
 
 /**
  * Replaces `old` with `compacted`, which must be complete under its `.cleaned` name. Returns false and changes nothing
- * if the log was truncated or closed meanwhile. Throws DiskError. After that error either nothing has changed, or the
- * log is offline and the swap is finished when the log is next opened.
+ * if the log was truncated or closed meanwhile. Throws DiskError. After that error, there are two possible states.
+ * Either nothing has changed, or the log is offline. An offline log finishes the swap when it is next opened.
  */
 export async function swapSegments(
   log: PartitionLog,
@@ -56,8 +56,8 @@ async function exchange(
   if (!isStillThere()) return false;
   compacted.rename(SWAP_SUFFIX);
   try {
-    // Some file systems make renames durable out of order: this rename must be durable before the originals are
-    // removed.
+    // This rename must be durable before the originals are removed. The sync is needed because some file systems make
+    // renames durable out of order.
     await context.disk.syncDirectory(directory);
     if (isStillThere()) {
       log.replaceSegments(old, compacted);
@@ -110,16 +110,16 @@ async function finishExchange(
 ): Promise<void> {
   const { context, directory } = log;
   try {
-    // Removes the producer snapshots of the merged segments, except the first. No segment begins at these offsets any
-    // more, so recovery does not need them.
+    // Removes the producer snapshots of all merged segments except the first segment. No segment begins at their
+    // offsets any more, so recovery does not need these snapshots.
     removeSnapshots(context, directory, old.slice(1).map((each) => each.baseOffset));
     // The removal of the old segments must be durable before the copy gets its final name. Otherwise two segments could
     // hold the same offsets.
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
-    // Saves the inventory (the list of segment sizes) at once. Until it is saved, only the `.deleted` file shows that
-    // the size changed on purpose, and the next swap of this segment would overwrite that file.
+    // Saves the inventory (the list of segment sizes) at once. Until then, the `.deleted` file is the only evidence
+    // that the segment's size changed on purpose. The next swap of this segment would overwrite that file.
     await log.saveInventory();
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -128,8 +128,8 @@ async function finishExchange(
 }
 
 /**
- * Finishes swaps that a crash interrupted. `names` are the files in the log's directory. Returns true if there were any
- * such swaps, which means that `names` is out of date. Throws DiskError.
+ * Finishes swaps that were interrupted by a crash. `names` are the files in the log's directory. Returns true if any
+ * interrupted swap was found; `names` is then out of date. Throws DiskError.
  */
 export function* finishSwaps(
   context: LogContext,
@@ -162,7 +162,8 @@ export function* finishSwaps(
 
 /**
  * Returns the base offsets of the `.swap` segments that are ready to replace their originals. Kafka may split one
- * segment into several. The original then stays valid until the first new segment is complete too.
+ * segment into several new ones. In that case the original stays valid until the first of the new segments is also
+ * complete.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>
@@ -172,7 +173,8 @@ function completeSwaps(names: readonly string[]): number[] {
 }
 
 function removeSegmentFiles(context: LogContext, directory: string, baseOffset: number): void {
-  // The `.log` file is removed last, so that a removal that is interrupted can still find the segment's other files.
+  // The `.log` file is removed last. If the removal is interrupted, the `.log` file still leads to the segment's other
+  // files.
   for (const suffix of SEGMENT_FILE_SUFFIXES.toReversed()) {
     const path = offsetPath(directory, baseOffset, suffix);
     // Renames the `.log` file to `.deleted`, so that the inventory check can see that it was deleted on purpose.

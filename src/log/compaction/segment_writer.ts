@@ -1,6 +1,6 @@
 /**
- * Writes the batches of a compacted segment in large blocks, and builds its indexes. With a single source segment, it
- * writes nothing until a batch changes, because large parts of a log often need no change.
+ * Writes the batches of a compacted segment in large blocks, and builds the segment's indexes. If there is only one
+ * source segment, nothing is written until a batch changes. Large parts of a log often need no change.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -11,8 +11,8 @@ import type { Segment } from "../segments/segment.ts";
 import type { TxnIndex } from "../segments/txn_index.ts";
 
 /**
- * The file is synced after this many bytes. A larger backlog would delay the syncs of other logs, and eventually their
- * writes.
+ * The file is synced after this many bytes. More unsynced data would delay the syncs of other logs, and eventually also
+ * their writes.
  */
 const UNSYNCED_BYTES = 8 * 1024 * 1024;
 
@@ -53,7 +53,7 @@ export class SegmentWriter {
   }
 
   /**
-   * Creates the output file. Copies into it the unchanged batches that were added so far, reading them from `source`.
+   * Creates the output file. The unchanged batches that were added so far are copied from `source` into that file.
    * Throws DiskError.
    */
   *begin(source: Segment | null): Steps<void> {

@@ -1,7 +1,7 @@
 /**
- * The outcomes of the transactions in a part of a log, read from their markers. Records of aborted transactions do not
- * supersede earlier values of their key, and are removed at once. A marker that could still be lost in a crash is
- * ignored, because the transaction could then end differently.
+ * The outcomes of the transactions in a part of a log, read from their markers. Records of aborted transactions are
+ * removed at once, and do not replace earlier values of their key. A marker is ignored until it is durable. If a crash
+ * lost the marker, the transaction could end differently.
  */
 
 import { addTo, partitionPoint } from "../../core/collections/lists.ts";
@@ -70,8 +70,8 @@ export class TxnOutcomes {
   }
 
   /**
-   * Returns true if `batch` holds transactional records in the range whose markers were loaded. An earlier pass has
-   * already handled the batches before that range.
+   * Returns true if `batch` holds transactional records and lies in the range for which markers were loaded. An earlier
+   * pass has already handled the batches before that range.
    */
   #isOfTxn(batch: BatchView): boolean {
     return batch.isTransactional && !batch.isControl && batch.lastOffset >= this.#from;

@@ -18,7 +18,7 @@ export const DAMAGE_KINDS = [
   "missing",
   /** The batches are valid again, but the state of producers and transactions is not rebuilt yet. */
   "repaired",
-  /** No replica has these records. Readers skip them; they are reported until an operator accepts the loss. */
+  /** No replica has these records. Readers skip the range. The loss is reported until an operator accepts it. */
   "lost",
   /** The records are lost, and an operator has accepted the loss. */
   "accepted",
@@ -34,8 +34,8 @@ export interface DamagedRange extends OffsetRange {
 export interface SavedDamage {
   readonly ranges: readonly DamagedRange[];
   /**
-   * The end offset that the log should have. Set only if the log ended earlier than that when it was opened; otherwise
-   * 0.
+   * The end offset that the log should have. It is set only if the log was found too short when it was opened, and is 0
+   * otherwise.
    */
   readonly expectedEnd: number;
 }
@@ -68,7 +68,7 @@ export class LogIntegrity implements SavedDamage {
    * detect that.
    */
   isEndProven = true;
-  /** If the end of the log was lost: the leader epochs from before the loss, as last saved to disk. */
+  /** The leader epochs that were last saved to disk before the log lost its end. Set only after such a loss. */
   formerEpochs: readonly EpochEntry[] = [];
   /** An operator has accepted the loss of the records that are missing now. */
   isLossAccepted = false;
@@ -102,7 +102,7 @@ export class LogIntegrity implements SavedDamage {
     return this.#ranges.filter((range) => kinds.includes(range.kind) && overlaps(range, span));
   }
 
-  /** Whether records within `span` were given up as lost, so that a gap there is expected. */
+  /** Returns whether any records within `span` were declared lost. A gap is then expected there. */
   hasGivenUp(span: OffsetRange): boolean {
     return this.#ranges.length > 0 && this.within(span, "lost", "accepted").length > 0;
   }
@@ -153,8 +153,8 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Records that an operator accepts the data loss. Lost ranges are no longer reported. The repair may now declare a
-   * missing range lost if no live replica has it.
+   * Records that an operator accepts the data loss. Lost ranges are no longer reported. From now on, a repair may mark
+   * a missing range as lost if no live replica has that range.
    */
   acceptLoss(): void {
     this.#ranges = this.#ranges.map((range) =>

@@ -1,12 +1,12 @@
 /**
- * The inventory of a log: a file next to its segments that lists the closed segments with their sizes, and the known
- * damage. At startup it is compared with the directory, which reveals missing records without reading any. It also has
- * the checksums of the aborted-transaction indexes. A log with one segment, no damage and no such index has no
- * inventory. Kafka ignores the file.
+ * The inventory of a log is a file next to its segments. It lists the closed segments with their sizes, the known
+ * damage, and the checksums of the aborted-transaction indexes. At startup the inventory is compared with the
+ * directory. This reveals missing records without reading any batches. A log has no inventory if it has only one
+ * segment, no damage and no aborted-transaction index. Kafka ignores the file.
  *
- * The inventory never lists more than would survive a crash. A segment is added only when it is durable. A truncation
- * saves the inventory before it truncates. Retention and compaction first rename a segment to `.deleted`, which records
- * their decision. They remove that file only after the inventory is saved without the segment.
+ * The inventory lists only data that would survive a crash. A segment is added only when it is durable. A truncation
+ * saves the inventory before it removes data. Retention and compaction first rename a segment to `.deleted`, which
+ * shows that the removal is intended. They remove that file only after the inventory is saved without the segment.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -21,7 +21,10 @@ import { DAMAGE_KINDS, type DamagedRange, type SavedDamage } from "./integrity.t
 
 /** The content of an inventory. */
 export interface Holdings extends SavedDamage {
-  /** The closed segments, in offset order. Each ends where the next begins, and the last ends where `open` begins. */
+  /**
+   * The closed segments, in offset order. Each segment ends where the next one begins. The last one ends at the base
+   * offset of `open`.
+   */
   readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
   /**
    * The first segment that is not closed, and the log end offset at the time the file was saved. The data of this
@@ -29,8 +32,8 @@ export interface Holdings extends SavedDamage {
    */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
   /**
-   * The checksum of the aborted-transaction index of each segment that has one. For the open segment, it is the
-   * checksum at the last clean shutdown.
+   * The checksums of the aborted-transaction indexes, one for each segment that has such an index. For the open
+   * segment, the checksum is from the last clean shutdown.
    */
   readonly aborted: readonly { readonly baseOffset: number; readonly crc: number }[];
 }
@@ -123,8 +126,9 @@ export class Inventory {
       this.#saved = holdings;
     } catch (error) {
       if (!(error instanceof DiskError && error.code === "no-space")) throw error;
-      // The disk is full. Removes the inventory instead of saving it, because retention must still work. An inventory
-      // is kept if the log has damage: a stale file may report too much, but a missing file would hide the damage.
+      // The disk is full, but retention must still work. So the inventory is removed instead of saved. If the log has
+      // damage, the old inventory is kept. That stale file may report too much damage, but a missing file would hide
+      // the damage.
       if (holdings.ranges.length > 0 || holdings.expectedEnd > 0) return;
       disk.remove(path);
       await disk.syncDirectory(directory);

@@ -14,13 +14,16 @@ export interface FoundFiles {
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   readonly epochs: readonly EpochEntry[];
-  /** Whether all written data survived, including unsynced data, because the operating system kept running. */
+  /**
+   * True if the operating system has kept running since the last write. All written data has then survived, including
+   * unsynced data.
+   */
   readonly isAllWritten: boolean;
 }
 
 /** The differences between the inventory and the files. */
 export interface InventoryFindings {
-  /** The base offsets of the missing segments. Each needs an empty file, which a repair fills. */
+  /** The base offsets of the missing segments. An empty file must be created for each, and a repair fills it later. */
   readonly absent: readonly number[];
   readonly damage: readonly (DamagedRange & { readonly reason: string })[];
   /** The segments below this offset are durable, with their indexes. */
@@ -46,12 +49,13 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
   const deleted = sizesOf(found, LOG_SUFFIX + DELETED_SUFFIX);
   const bases = [...segments.keys()].sort((a, b) => a - b);
   // Reads the first offset from the leader epoch file. If the log start offset is at the beginning of a segment, Kafka
-  // records it only there.
+  // records that offset only in this file.
   const firstOffset = Math.min(found.epochs[0]?.startOffset ?? 0, bases[0] ?? Infinity);
   const startOffset = Math.max(found.logStartOffset, firstOffset);
   const later = bases.filter((baseOffset) => baseOffset > open.baseOffset);
-  // Ignores the inventory if an unlisted segment lies below the recovery point. Sluice lists a segment before the
-  // recovery point passes it, so Kafka or an older Sluice release must have used this log.
+  // Ignores the inventory if a segment below the recovery point is not listed in it. Sluice always lists a segment
+  // before the recovery point passes that segment. So an unlisted segment means that Kafka or an older Sluice release
+  // has used this log.
   if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];

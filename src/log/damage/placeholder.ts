@@ -1,6 +1,6 @@
 /**
- * An empty batch that occupies the offsets of lost records, like the empty batches that compaction leaves. Consumers
- * and followers skip it, so the offsets are never reused for other records.
+ * A placeholder is an empty batch that occupies the offsets of lost records, so that these offsets are never reused. It
+ * resembles the empty batches that compaction leaves. Consumers and followers skip it.
  */
 
 import { type BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
@@ -8,8 +8,8 @@ import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { OffsetRange } from "./integrity.ts";
 
 /**
- * This timestamp identifies a placeholder. It also lets retention remove the placeholder once the loss is accepted and
- * the records before it are gone.
+ * This timestamp identifies a placeholder. It is also old enough for retention to remove the placeholder. That happens
+ * once the loss is accepted and all earlier records are gone.
  */
 const TIMESTAMP_MS = 0;
 

@@ -1,6 +1,6 @@
 /**
- * Scrubbing: reads and verifies the closed segments of a data directory in the background, one after the other, so that
- * damage is found while other replicas still have a copy. A file stores the position across restarts.
+ * Scrubbing reads and verifies the closed segments of a data directory in the background, one after the other. The goal
+ * is to find damage while other replicas still have a copy. A file stores the scrubber's position across restarts.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";

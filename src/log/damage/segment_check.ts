@@ -8,7 +8,7 @@ import type { Segment } from "../segments/segment.ts";
 import { type OffsetRange, rangeText } from "./integrity.ts";
 import { isPlaceholder } from "./placeholder.ts";
 
-/** The fault for batches that have a valid checksum but offsets that do not fit their position in the file. */
+/** The fault for batches whose checksum is valid, but whose offsets do not fit their position in the file. */
 export const WRONG_OFFSET = "a wrong offset";
 
 /**
@@ -19,7 +19,10 @@ export interface Gap extends OffsetRange {
   /** The file positions where the gap starts and ends. */
   readonly position: number;
   readonly endPosition: number;
-  /** Why these bytes are damaged; null when the gap has no bytes, as after a compaction. */
+  /**
+   * The reason why the bytes in this gap count as damaged. It is null if only offsets are missing, as after a
+   * compaction.
+   */
   readonly fault: string | null;
 }
 
@@ -41,7 +44,10 @@ export interface SegmentFindings {
 }
 
 export interface SegmentCheckOptions {
-  /** Selects which gaps without damaged bytes are reported. A compacted segment may have millions of harmless gaps. */
+  /**
+   * Selects which offset gaps are reported if they contain no damaged bytes. A compacted segment may have millions of
+   * such harmless gaps.
+   */
   readonly isWanted?: (gap: OffsetRange) => boolean;
   /** Called with the position that the check has reached. */
   readonly onProgress?: (position: number) => void;
@@ -67,7 +73,8 @@ export function* checkSegment(
       if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
       else fault ??= WRONG_OFFSET;
     }
-    // Batches that only repeat offsets (KAFKA-3919) do not mean that records are missing, so they are left in place.
+    // Leaves batches in place if their only fault is repeated offsets (KAFKA-3919). In that case no records are
+    // missing.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
     else if (from < to && isWanted({ from, to })) {
       gaps.push({ from, to, position, endPosition: position, fault });

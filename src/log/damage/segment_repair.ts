@@ -1,7 +1,7 @@
 /**
- * Repairs the damaged segments of a log. Each segment is checked and rewritten with its valid batches plus copies of
- * the missing batches. It is then swapped in like a compacted segment, so no valid data is removed before its
- * replacement is durable. The damaged bytes are kept in a `.cut` file.
+ * Repairs the damaged segments of a log. Each segment is checked, and a new segment is written with its valid batches
+ * plus copies of the missing batches. The new segment replaces the old one in the same way as in compaction. So no
+ * valid data is removed before its replacement is durable. The damaged bytes are kept in a `.cut` file.
  */
 
 import { runSteps, Stopped } from "../../core/work/runner.ts";
@@ -18,7 +18,10 @@ import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
 import { placeholderFor } from "./placeholder.ts";
 import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
 
-/** The result of looking for a copy of missing batches. It covers the requested range from its start up to `to`. */
+/**
+ * The result of a search for a copy of missing batches. The result applies from the start of the requested range up to
+ * the offset `to`.
+ */
 export type Copy =
   /** A copy was found and verified. `batches` is empty if compaction has removed the records. */
   | { readonly kind: "found"; readonly to: number; readonly batches: Uint8Array; readonly origin: string }
@@ -78,8 +81,8 @@ function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRang
 }
 
 /**
- * Returns true if `source` has a definite result (found or lost) for any of these offsets. Only then is it worth
- * rewriting the segment.
+ * Returns true if `source` has a definite result (found or lost) for any of these offsets. Without such a result, there
+ * is no reason to rewrite the segment.
  */
 async function hasNews(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
   for (const { from, to } of ranges) {
@@ -101,7 +104,7 @@ class SegmentRepair {
   readonly #truncations: number;
   /** The offset ranges that this repair has filled. `origin` is where the copy came from, or null for a placeholder. */
   readonly #filled: (OffsetRange & { readonly origin: string | null })[] = [];
-  /** The leader epochs of copied batches for which the log has recorded a different epoch. */
+  /** The leader epochs of copied batches, where they differ from the epochs that the log has recorded. */
   readonly #epochs: (OffsetRange & { readonly epoch: number })[] = [];
   #unsyncedBytes = 0;
 
@@ -183,7 +186,7 @@ class SegmentRepair {
     const lost = integrity.within(span, "lost");
     integrity.remove(span, "suspect", "shortened", "missing");
     integrity.add({ ...span, kind: "repaired" });
-    // Clears the lost ranges if the segment has no placeholders any more, because an operator must have restored the
+    // Clears the lost ranges if the segment no longer has placeholders. In that case an operator must have restored the
     // file.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
     // Marks the ranges of placeholders as lost. An earlier repair may have written them and then crashed before it
@@ -204,8 +207,9 @@ class SegmentRepair {
   }
 
   /**
-   * Resolves a mismatch between the leader epoch in batches and in the log's epoch cache. No checksum covers a batch's
-   * epoch. So if only one batch differs, that batch is assumed wrong; if several differ, the cache is.
+   * Resolves a mismatch between the leader epoch in batches and the epoch in the log's cache. No checksum covers a
+   * batch's epoch. If only one batch differs from the cache, that batch is assumed to be wrong. If several batches
+   * differ, the cache is assumed to be wrong.
    */
   *#correctEpoch(odd: OddEpoch): Steps<void> {
     const log = this.#log;

@@ -1,7 +1,7 @@
 /**
- * The last step of a repair: rebuilds the producer state and the aborted-transaction indexes, because they may have
- * been derived while batches were missing. The existing snapshots are correct, because no snapshot is written while
- * batches are missing.
+ * The last step of a repair rebuilds the producer state and the aborted-transaction indexes. Both may have been
+ * computed while batches were missing. The existing snapshots are correct, because no snapshot is written while batches
+ * are missing.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -26,8 +26,8 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
   const newest = snapshots.at(-1) ?? 0;
   const onDamage = (reason: string, baseOffset: number) => log.noteDamage(reason, baseOffset);
   /**
-   * Replays batches into `into`, starting at the last producer snapshot before the segments in `unknown`. Rebuilds the
-   * aborted-transaction indexes of those segments.
+   * Replays batches into the producer state `into`. The replay starts at the last producer snapshot that precedes the
+   * segments listed in `unknown`. Also rebuilds the aborted-transaction indexes of those segments.
    */
   function* replay(into: ProducerState, unknown: readonly Segment[], to: number): Steps<void> {
     const before = unknown.map(({ abortedTxns }) => abortedTxns);

@@ -50,7 +50,7 @@ export function isMarked(name: string, mark: DirectoryMark): boolean {
 
 /**
  * Returns the possible original names of a directory that was renamed as deleted or stray. If the rename truncated the
- * topic name, the candidates are taken from `names`.
+ * topic name, the matching entries of `names` are returned.
  */
 export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {
   if (!isMarked(marked, DELETE_DIRECTORY_SUFFIX) && !isMarked(marked, STRAY_DIRECTORY_SUFFIX)) return [];

@@ -1,6 +1,6 @@
 /**
- * Measures the sync latency of a data directory's disk. It only times syncs that happen anyway: log flushes, and writes
- * of checkpoint files, which change every few seconds while records are written.
+ * Measures the sync latency of a data directory's disk. It only times syncs that happen anyway: log flushes and writes
+ * of checkpoint files. The checkpoint files change every few seconds while records are written.
  */
 
 import type { Clock } from "../../platform/platform.ts";

@@ -13,7 +13,7 @@ export const DELETED_SUFFIX = ".deleted";
 export const CLEANED_SUFFIX = ".cleaned";
 /** The suffix of compacted segments that are complete and about to replace their originals. */
 export const SWAP_SUFFIX = ".swap";
-/** The suffix of files that keep the bytes that recovery or repair has removed from a log. */
+/** The suffix of files with bytes that were cut from a log by recovery or repair. */
 export const CUT_SUFFIX = ".cut";
 /** Appended to the name of a partition's directory, with a unique id, before the directory is removed. */
 export const DELETE_DIRECTORY_SUFFIX = "-delete";
@@ -90,7 +90,7 @@ export function parsePartitionDirectoryName(name: string): TopicPartition | null
 export const MOVED_MARKER = ".moved";
 
 /**
- * A marker file in the directory of a log that has the same name as an earlier log. It exists while the checkpoint
- * files may still hold offsets of the earlier log.
+ * A marker file for a log that reuses the name of an earlier log. The marker is in the new log's directory. It exists
+ * while the checkpoint files may still hold offsets of the earlier log.
  */
 export const NAMESAKE_MARKER = ".namesake";

@@ -41,8 +41,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Whether the file's entries differ from the current ones. If `logEndOffset` is given, epochs without records are
-   * ignored, because they are dropped when the log is opened.
+   * Returns whether the file's entries differ from the current ones. If `logEndOffset` is given, the comparison ignores
+   * epochs without records. Such epochs are dropped anyway when the log is opened.
    */
   isUnsaved(logEndOffset = Infinity): boolean {
     const written = (entries: readonly EpochEntry[]) =>
@@ -69,8 +69,9 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Records that `epoch` begins at `startOffset`, unless that epoch is already known to begin earlier. Replaces
-   * conflicting entries: those with the same or a later epoch, and those that begin at or after that offset.
+   * Records that `epoch` begins at `startOffset`. Does nothing if that epoch is already known to begin earlier.
+   * Replaces conflicting entries. An entry conflicts if it has the same or a later epoch, or if it begins at or after
+   * `startOffset`.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, "an epoch and its start are not negative");
@@ -95,7 +96,7 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Sets the epoch of the offsets from `from` up to `to`, in the middle of the log. Does nothing if an entry after that
+   * Sets the epoch of an offset range (`from` up to `to`) in the middle of the log. Does nothing if an entry after that
    * range has a lower epoch.
    */
   correct({ epoch, from, to }: { readonly epoch: number; readonly from: number; readonly to: number }): void {
@@ -108,8 +109,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Inserts `entries` before the existing entries. Does nothing if their last epoch is newer than the first existing
-   * one. If an epoch is in both lists, the start offset from `entries` is used.
+   * Inserts `entries` before the existing entries. Does nothing if the last epoch in `entries` is newer than the first
+   * existing epoch. If an epoch is in both lists, the start offset from `entries` is used.
    */
   prepend(entries: readonly EpochEntry[]): void {
     const known = this.#entries;
@@ -148,7 +149,10 @@ export class LeaderEpochCache {
     while ((this.#entries.at(-1)?.startOffset ?? -1) >= endOffset) this.#entries.pop();
   }
 
-  /** Drops the epochs that end at or before `startOffset`; the epoch that contains this offset now begins there. */
+  /**
+   * Drops the epochs that end at or before `startOffset`. The epoch that contains `startOffset` is changed to begin at
+   * that offset.
+   */
   truncateFromStart(startOffset: number): void {
     const entries = this.#entries;
     let dropped = 0;

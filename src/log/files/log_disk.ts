@@ -1,7 +1,8 @@
 /**
- * A wrapper around the disk for one log. After a log is deleted, a new log can take its name at once, while a flush,
- * truncation or compaction of the old log is still running. The wrapper keeps these operations away from the new log's
- * files. It also redirects paths while the log's directory has a temporary name because of a name conflict.
+ * A wrapper around the disk for one log. After a log is deleted, a new log can take its name at once. A flush,
+ * truncation or compaction of the old log may still be running then. The wrapper keeps these operations away from the
+ * new log's files. A name conflict can also give the log's directory a temporary name. The wrapper then redirects all
+ * paths to that name.
  */
 
 import {

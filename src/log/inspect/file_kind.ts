@@ -1,4 +1,4 @@
-/** Finds the kind of a file in a data directory, by its name and that of its directory. */
+/** Determines the kind of a file in a data directory, from the file's name and the name of its parent directory. */
 
 import { entryOf } from "../../core/collections/tables.ts";
 import {

@@ -1,6 +1,6 @@
 /**
- * Distinguishes real damage from the effects of a running broker, which rolls, compacts, truncates and removes segments
- * during the check. Only real damage persists when the check is repeated.
+ * Distinguishes real damage from the effects of a running broker. Such a broker rolls, compacts, truncates and removes
+ * segments during the check. Only real damage is found again when the check is repeated.
  */
 
 import { type Finding, VerifyReport } from "./finding.ts";

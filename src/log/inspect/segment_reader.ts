@@ -36,7 +36,10 @@ export interface SegmentReaderOptions {
   readonly onDamage: (damage: Damage) => void;
 }
 
-/** A batch that does not fit into the window. Holds the whole batch, or only its header if the batch is huge. */
+/**
+ * A batch that does not fit into the read buffer. This object holds the whole batch, or only the header if the batch is
+ * huge.
+ */
 interface LargeBatch {
   readonly bytes: Uint8Array;
   readonly position: number;
@@ -47,7 +50,7 @@ interface LargeBatch {
 export class SegmentReader {
   /** The current batch; valid until the next call. */
   readonly batch = new BatchView(new Uint8Array(0));
-  /** Where the current batch begins in the file. */
+  /** The file position at which the current batch begins. */
   position = 0;
   /** False when the current batch is too large to hold, and {@link batch} has its header only. */
   isWhole = true;
@@ -84,7 +87,9 @@ export class SegmentReader {
     return this.#fileAt;
   }
 
-  /** Moves to the next valid batch that is already buffered; false when more must be read, or nothing is left. */
+  /**
+   * Moves to the next valid batch in the buffer. Returns false if more data must be read first, or if no batch is left.
+   */
   take(): boolean {
     if (this.#large !== null && this.#takeLarge(this.#large)) return true;
     while (!this.#stopped && this.#hasHeader()) {

@@ -28,7 +28,7 @@ export interface VerifyOptions {
   readonly isLive: boolean;
   /** Decompress and read the records too. */
   readonly deep: boolean;
-  /** Waits before files that a broker may be changing are read again. */
+  /** Waits before a second read of files that a running broker may be changing. */
   readonly sleep: (ms: number) => Promise<void>;
 }
 
@@ -42,8 +42,8 @@ export interface VerifyPlan {
 }
 
 /**
- * The directory of the metadata log. Its recovery point is not checked, because this log tracks its durable offset
- * itself, and its quorum tracks the commits.
+ * The directory of the metadata log. Its recovery point is not checked. This log tracks its durable offset itself, and
+ * the quorum tracks which records are committed.
  */
 const METADATA_DIRECTORY = "__cluster_metadata-0";
 

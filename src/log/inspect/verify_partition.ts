@@ -96,8 +96,8 @@ async function verifySegments(
   epochs: readonly EpochEntry[],
 ): Promise<number | null> {
   const { disk, report, directory, deep, isLive, recoveryPoint = 0 } = options;
-  // On a running broker, treats `.cleaned`, `.swap` and `.deleted` files as a sign of compaction too. The cleaner
-  // checkpoint is updated only after a pass has ended.
+  // If the broker is running, `.cleaned`, `.swap` and `.deleted` files also show that the log is compacted. The cleaner
+  // checkpoint is not enough, because it is updated only after a pass has ended.
   const isCompacted = options.isCompacted ||
     isLive && names.some((name) => /\.(cleaned|swap|deleted)$/.test(name));
   const bases = names.map((name) => offsetOfName(name, LOG_SUFFIX)).filter((offset) => offset !== null)
@@ -110,8 +110,8 @@ async function verifySegments(
       report.damage(path, `offsets ${nextOffset} to ${baseOffset - 1} are missing before it`);
     }
     const next = bases[index + 1];
-    // Decides whether the segment's end and indexes may be incomplete. On a running broker this includes compacted
-    // logs, because compaction replaces a segment and its indexes one file at a time.
+    // Decides whether the segment's end and indexes may be incomplete. If the broker is running, that is also possible
+    // for any segment of a compacted log. Compaction replaces a segment and its indexes one file at a time.
     const isUnfinished = (isLive && (next === undefined || isCompacted)) ||
       (options.isUnclean && (next === undefined || next > recoveryPoint));
     const found = await verifySegment({

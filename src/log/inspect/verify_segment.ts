@@ -42,7 +42,7 @@ export interface VerifySegmentOptions {
   readonly nextOffset: number;
   /** The base offset of the log's first segment. */
   readonly firstOffset: number;
-  /** Where the next segment begins; undefined when there is none. */
+  /** The base offset of the next segment; undefined if there is no next segment. */
   readonly endOffset: number | undefined;
   /** From `leader-epoch-checkpoint`. */
   readonly epochs: readonly EpochEntry[];
@@ -50,7 +50,10 @@ export interface VerifySegmentOptions {
   readonly lacksEpochs: boolean;
   /** A broker uses the directory now and may have removed the segment meanwhile. */
   readonly isLive: boolean;
-  /** Whether the broker has not finished this segment. Its end may then be torn, and its indexes may be stale. */
+  /**
+   * True if the broker has not finished this segment. The segment may then end with a partly written batch, and its
+   * indexes may be stale.
+   */
   readonly isUnfinished: boolean;
   /** Decompress and read the records too. */
   readonly deep: boolean;
@@ -60,8 +63,8 @@ export interface VerifiedSegment {
   /** The offset after the last valid batch. */
   readonly nextOffset: number;
   /**
-   * The position of the first batch that follows a gap in the offsets, such as compaction leaves; null if there is no
-   * gap.
+   * The position of the first batch after a gap in the offsets; null if there is no gap. Compaction, for example,
+   * leaves such gaps.
    */
   readonly gapAt: number | null;
   /** True if invalid batches were found. `nextOffset` is then unreliable, and is not compared with the next segment. */
@@ -100,8 +103,8 @@ class Verification {
   #early: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null = null;
   readonly #misplaced = new MisplacedBatches();
   /**
-   * Misplaced batches that are not reported yet. `isElsewhere` is true if the log may have the same offsets in another
-   * segment.
+   * The misplaced batches that are not reported yet. `isElsewhere` is true if another segment of the log may have the
+   * same offsets.
    */
   readonly #oddities: (Damage & { readonly isElsewhere: boolean })[] = [];
   /** The index of the epoch entry that applies to the current offset. */
@@ -124,8 +127,8 @@ class Verification {
       counts.bytes = before + reader.readBytes;
     } while (await reader.more());
     counts.bytes = before + size;
-    // Reports the remaining misplaced batches. Records missing from the end of the log are not detected here, but by a
-    // later comparison with the high watermark.
+    // Reports the remaining misplaced batches. This check does not detect records that are missing from the end of the
+    // log. A later comparison with the high watermark detects them.
     this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
     // Skips the final index checks after damage, because the indexes may correctly refer to batches beyond the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
@@ -179,8 +182,8 @@ class Verification {
   }
 
   /**
-   * Rechecks the previous batch if there was an offset gap before it. If the current batch fits into that gap, the
-   * previous batch is the misplaced one.
+   * Checks the previous batch again if an offset gap came before it. If the offsets of the current batch fit into that
+   * gap, then the previous batch is misplaced.
    */
   #checkEarly(followingOffset: number): void {
     if (this.#early === null) return;
@@ -201,8 +204,8 @@ class Verification {
   }
 
   /**
-   * Reports the collected misplaced batches: as damage if records may be missing, otherwise as notes. `to` is the first
-   * offset of the next correctly placed batch.
+   * Reports the collected misplaced batches. They count as damage if records may be missing, and as notes otherwise.
+   * `to` is the first offset of the next correctly placed batch.
    */
   #tellMisplaced(to: number): void {
     const { report } = this.#options;

@@ -98,8 +98,8 @@ export class LogSearch {
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
       const saved = savedOf(name);
-      // After a possible power cut, expects only the flushed records. A power cut can lose a new directory whose
-      // records were never flushed.
+      // After a possible power cut, only the flushed records are expected to exist. If a new log was never flushed, a
+      // power cut can lose its whole directory.
       const highWatermark = lastEnd === "unknown"
         ? Math.min(saved.highWatermark, saved.recoveryPoint)
         : saved.highWatermark;
@@ -147,7 +147,10 @@ export function endOf({ recoveryPoint, highWatermark }: SavedOffsets): number {
   return Math.max(recoveryPoint, highWatermark);
 }
 
-/** The number of bytes to read in order to check a log, starting at the segment that contains its recovery point. */
+/**
+ * Returns how many bytes must be read to check a log. The check starts at the segment that contains the log's recovery
+ * point.
+ */
 export function bytesToCheck(disk: Disk, { directory, name, saved }: FoundLog): number {
   const path = join(directory.path, name);
   const segments = disk.list(path).flatMap((file) => {

@@ -1,7 +1,7 @@
 /**
- * Opens the log of a partition from the files that the previous process left. A partition usually has one directory,
- * but a kill at the very end of a move between data directories leaves two. There may also be an unfinished copy from
- * such a move.
+ * Opens the log of a partition from the files that the previous process left. A partition usually has one directory. It
+ * has two if the process was killed just as a move between data directories was finishing. Such a move may also have
+ * left an unfinished copy.
  */
 
 import type { Steps } from "../../core/work/steps.ts";
@@ -24,7 +24,7 @@ export interface LogOpenerParts {
   readonly scheduler: LogScheduler;
   /** The configuration of a topic's logs, as far as it is known when the logs are opened. */
   readonly configOf: (topic: string) => LogConfig;
-  /** Called when a log has lost more data than a kill or power cut of the previous process can explain. */
+  /** Called when a log has lost more data than would be expected after a kill or a power cut. */
   readonly onLoss: () => void;
 }
 
@@ -44,9 +44,9 @@ export class LogOpener {
   }
 
   /**
-   * Opens the log of a partition, and returns a function that registers it as open. Retention sees the log only after
-   * that call. So the caller can register the log and set its topic configuration in one synchronous step. Throws
-   * DiskError.
+   * Opens the log of a partition, and returns a function that registers the log as open. Retention does not see the log
+   * until it is registered. The caller can therefore register the log and set its topic configuration in one
+   * synchronous step. Throws DiskError.
    */
   *open(found: FoundPartition): Steps<() => void> {
     const opened: Opened[] = [];
@@ -71,8 +71,8 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // Ignores the saved offsets of a log that has already moved to another data directory. They may belong to a copy
-    // that was being moved back.
+    // Ignores the saved offsets if the log has already moved to another data directory. These offsets may belong to a
+    // copy that was moving back to this directory.
     const isLeft = found.logs.length > 1 && disk.exists(join(path, MOVED_MARKER));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
@@ -84,8 +84,8 @@ export class LogOpener {
         directory.removeRunningMarker();
       },
     });
-    // Marks the saved high watermark for rewriting if it is beyond the log end. Otherwise the next start would take it
-    // as a sign of missing records.
+    // If the saved high watermark is beyond the log end, marks its checkpoint for rewriting. Otherwise the next start
+    // would conclude that records are missing.
     if (one.saved.highWatermark > log.logEndOffset) directory.isHighWatermarkAhead = true;
     if (log.isShort) {
       directory.unopened.set(name, log);
@@ -118,8 +118,8 @@ export class LogOpener {
   }
 
   /**
-   * Retires the duplicate of a partition's log, in favour of `better`. The duplicate is deleted if it is left from a
-   * finished move, and is otherwise renamed as stray.
+   * Takes a duplicate log of a partition out of use, and keeps the log `better`. A duplicate that is left from a
+   * finished move is deleted. Any other duplicate is renamed as stray.
    */
   #giveUp({ found, log, disk }: Opened, better: PartitionLog): void {
     const { logs } = this.#parts;
@@ -157,9 +157,9 @@ export class LogOpener {
 }
 
 /**
- * Compares two logs of the same partition. The result is positive if `a` should be kept. If the topic ids differ, the
- * newer topic wins: it was recreated while a disk was missing. Otherwise the higher leader epoch wins, then the higher
- * end offset, then the log without a moved marker.
+ * Compares two logs of the same partition. The result is positive if `a` should be kept. The topic ids differ if the
+ * topic was recreated while a disk was missing; then the newer topic wins. With equal ids, the higher leader epoch
+ * wins. The next criterion is the higher end offset. Finally, the log without a moved marker wins.
  */
 function compareLogs(a: Opened, b: Opened): number {
   const [idOfA, idOfB] = [a.log.topicId, b.log.topicId];

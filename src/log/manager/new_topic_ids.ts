@@ -1,7 +1,7 @@
 /**
  * Writes the topic ids of new logs to disk. Thousands of logs may be created together. The writes start only after all
- * these logs exist, because creating a file blocks while the file system is busy with syncs. The ids are then written a
- * few at a time, so that the event loop can serve the network in between.
+ * these logs exist, because the syncs of the writes would block the creation of further files. The ids are then written
+ * a few at a time, so that the event loop can serve the network in between.
  */
 
 import type { Timers } from "../../platform/platform.ts";

@@ -103,8 +103,8 @@ export class OpenLogs {
   }
 
   /**
-   * Makes `next` the log that is found under the name of `current`. `next` must already be attached. `current` stays
-   * open for running reads.
+   * Makes lookups by name return `next` instead of `current`. `next` must already be attached. `current` stays open for
+   * running reads.
    */
   replace(current: PartitionLog, next: PartitionLog): void {
     this.directoryOf(current).logs.delete(current.name);
@@ -218,7 +218,7 @@ export class OpenLogs {
     await disk.syncDirectory(path);
   }
 
-  /** Queues the files of a deleted log for removal, behind the logs that were due earlier. */
+  /** Queues the files of a deleted log for removal. Logs that were due earlier are removed first. */
   #removeInTurn(deleted: DeletedLog): void {
     this.#due.push(deleted);
     if (!this.#isRemoving) this.#scheduler.inBackground(this.#removeDue());

@@ -8,8 +8,8 @@ import type { PartitionLog } from "../partition_log.ts";
 
 const CLOSED_AT_ONCE = 16;
 /**
- * With at least this many logs, shutdown uses syncs that are shared between logs, because that is faster. It then
- * closes up to `CLOSED_TOGETHER` logs at a time.
+ * The minimum number of logs for which shutdown shares syncs between logs, which is faster. In this mode, up to
+ * `CLOSED_TOGETHER` logs are closed at a time.
  */
 const SHARED_SYNC_LOGS = 200;
 const CLOSED_TOGETHER = 1024;

@@ -1,7 +1,7 @@
 /**
- * Opens the logs in a node's data directories. After a clean shutdown no batches are read, and after a kill only a few.
- * After a power cut, each log is recovered from its recovery point. That can take long, so {@link UncheckedLogs} can
- * optionally do it in the background.
+ * Opens the logs in a node's data directories. After a clean shutdown, no batches are read. After a kill, only a few
+ * batches are read. After a power cut, each log is recovered from its recovery point. That can take a long time, so
+ * {@link UncheckedLogs} can optionally do it in the background.
  */
 
 import { runSteps } from "../../core/work/runner.ts";

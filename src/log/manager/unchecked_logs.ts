@@ -1,7 +1,7 @@
 /**
- * Recovers logs in the background after a power cut, when their last writes may be lost or incomplete. A log cannot be
- * used until it is checked, but other logs are served meanwhile. The order is: requested logs, then urgent topics, then
- * the smallest logs.
+ * Recovers logs in the background after a power cut, because their last writes may be lost or incomplete. A log cannot
+ * be used until it is checked, but other logs are served meanwhile. Requested logs are recovered first, then the logs
+ * of urgent topics, then the rest with the smallest first.
  */
 
 import { runSteps, Stopped } from "../../core/work/runner.ts";
@@ -36,7 +36,7 @@ interface Unchecked {
 const CHECK = "log: recovery";
 /** The retry delay for a log after a transient failure, in milliseconds. */
 const RETRY_MS = 5_000;
-/** The interval of the progress messages in the log, in milliseconds. */
+/** The interval between progress messages for the operator, in milliseconds. */
 const PROGRESS_INTERVAL_MS = 10_000;
 
 export class UncheckedLogs {
@@ -45,7 +45,7 @@ export class UncheckedLogs {
    * deleted or its disk fails.
    */
   onSettled: (partition: TopicPartition) => void = () => {};
-  /** Called when all logs are open, except those that failed with a disk error. */
+  /** Called when every log has either been opened or failed with a disk error. */
   onDone: () => void = () => {};
   readonly #context: LogContext;
   readonly #parts: UncheckedLogsParts;
@@ -156,8 +156,9 @@ export class UncheckedLogs {
   }
 
   /**
-   * Returns true if the recovery of `next` may start now. Normally only one recovery runs at a time. But a requested
-   * log does not wait for logs that nobody requested, or that are more than twice its size.
+   * Returns true if the recovery of `next` may start now. Normally only one recovery runs at a time. A requested log
+   * has two exceptions. It does not wait for a log that nobody requested, and it does not wait for a log of more than
+   * twice its size.
    */
   #mayBegin(next: Unchecked): boolean {
     const running = [...this.#running.keys()];

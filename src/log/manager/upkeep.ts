@@ -23,8 +23,8 @@ export interface UpkeepIntervals {
    */
   readonly checkpointIntervalMs?: number;
   /**
-   * Recovery points are saved early once they have advanced over this many bytes of rolled segments; 256 MiB by
-   * default.
+   * The recovery points are saved before the interval ends if this many bytes of rolled segments have become durable;
+   * 256 MiB by default.
    */
   readonly checkpointBytes?: number;
   /** `replica.high.watermark.checkpoint.interval.ms`; 5 s by default. */
@@ -87,9 +87,9 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 }
 
 /**
- * Flushes logs that were not flushed for a while, so that recovery after a power cut covers only a bounded time. Logs
- * are flushed one at a time, because the operating system has already written most of the data and no client is
- * waiting. Also saves inventory files that are out of date.
+ * Flushes logs that were not flushed for a while. This limits how far back recovery must go after a power cut. One log
+ * at a time is fast enough: the operating system has already written most of the data, and no client is waiting. Also
+ * saves inventory files that are out of date.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {

@@ -1,7 +1,7 @@
 /**
- * Logs that are moving between the data directories of a node (KIP-113). The copy of a log grows in a directory with
- * its own name (`TOPIC-PARTITION.ID-future`) and takes the log's name when it is complete. After a kill, the next
- * process finds the complete log in its old place, and the unfinished copy.
+ * Manages logs that are moving between the data directories of a node (KIP-113). A log is copied into a directory named
+ * `TOPIC-PARTITION.ID-future`. When the copy is complete, that directory gets the log's name. If the process is killed
+ * during a move, the next process finds both the complete log in its old place and the unfinished copy.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -85,8 +85,8 @@ export class FutureLogs {
       // Rewrites the checkpoint files, because they may have entries of an earlier log with the same name.
       await directory.writeCheckpoints();
     } catch (error) {
-      // Ignores the error if the move was cancelled meanwhile, because the copy's directory was then removed. That
-      // happens when the partition is deleted or gets another target.
+      // Ignores the error if the move was cancelled meanwhile, because cancelling removes the copy's directory. A move
+      // is cancelled when the partition is deleted or gets another target.
       if (this.#copies.get(name) !== log) return log;
       // Drops the failed copy, so that a repeated move request starts a new one.
       this.drop(name);
@@ -115,8 +115,8 @@ export class FutureLogs {
   }
 
   /**
-   * Removes what moves have left of a deleted partition: an unfinished copy, and the old log of a finished move. A new
-   * log with this name may be placed in either of those directories.
+   * Cleans up the moves of a deleted partition. Removes any unfinished copy, and the old log of any finished move. A
+   * new log with this name may be placed in the data directory of either one.
    */
   forget(name: string): void {
     this.drop(name);
@@ -157,8 +157,8 @@ export class FutureLogs {
     const logs = this.#logs;
     const next = this.#copies.get(current.name)!;
     const [from, disk] = [logs.directoryOf(current), logs.diskOf(current)];
-    // Writes a marker into the old directory, so that the next start can tell it from the new one. Both have the log's
-    // name until the old one is renamed for deletion.
+    // Writes a marker into the old directory, so that the next start can distinguish the old directory from the new
+    // one. Both have the log's name until the old directory is renamed for deletion.
     const marker = join(current.directory, MOVED_MARKER);
     disk.open(marker, { create: true }).close();
     try {
@@ -176,8 +176,8 @@ export class FutureLogs {
   }
 
   /**
-   * Removes the old log after a move. First waits until the new log is as durable as the old log was, and until reads
-   * of the old log have had time to end.
+   * Removes the old log after a move. First waits until all records that were durable in the old log are also durable
+   * in the new log. Also gives running reads of the old log time to end.
    */
   async #leave(
     current: PartitionLog,
@@ -223,7 +223,10 @@ export function beginAnew(
   return copy.truncateFullyAndStartAt(offset, current.producers.encodeBefore(offset));
 }
 
-/** Truncates a copy where it diverges from its log: the log may have been truncated since the copy was made. */
+/**
+ * Truncates a copy at the point where it diverges from the source log. The source log may have been truncated since the
+ * copy was made.
+ */
 export async function matchLogs(copy: PartitionLog, current: PartitionLog): Promise<void> {
   const { epochs, logEndOffset, logStartOffset } = copy;
   // Restarts an empty copy, because it may lack the producer state of the source log.

@@ -79,7 +79,7 @@ export class LogMover {
       if (this.#stopped || this.#running.size >= this.#settings.atOnce()) return;
       const log = this.#logs.named(copy.name);
       if (log === undefined || this.#running.has(log) || copy.offline !== null) continue;
-      // Skips closed logs. Their move would end at once and then restart forever.
+      // Skips closed logs. Otherwise their move would end at once and start again, in an endless loop.
       if (log.closed || copy.closed) continue;
       this.#running.add(log);
       void this.#run(log, copy).finally(() => {
@@ -177,7 +177,10 @@ export class LogMover {
   }
 }
 
-/** Appends `bytes` to the copy. Returns false if the disk is full. Throws if the batches do not continue the copy. */
+/**
+ * Appends `bytes` to the copy. Returns false if the disk is full. Throws if the batches cannot follow the last batch of
+ * the copy.
+ */
 function append(log: PartitionLog, copy: PartitionLog, bytes: Uint8Array): boolean {
   if (bytes.length === 0) {
     throw new Error(`no records found between offset ${copy.logEndOffset} and the end of the log`);

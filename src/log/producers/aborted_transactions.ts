@@ -5,8 +5,8 @@ import type { PartitionLog } from "../partition_log.ts";
 
 /**
  * Returns the aborted transactions that have records between `offset` and `read.endOffset`, ordered by their last
- * offset. `read.endOffset` is accessed only if there are aborted transactions, because computing it may scan the
- * batches.
+ * offset. Computing `read.endOffset` may scan the batches, so that property is read only if there are aborted
+ * transactions.
  */
 export function abortedTransactions(
   log: PartitionLog,
@@ -24,8 +24,8 @@ export function abortedTransactions(
     for (let at = abortedTxns.ceiling(offset); at < abortedTxns.count; at++) {
       const entry = abortedTxns.at(at);
       if (entry.firstOffset < endOffset) found.push(entry);
-      // Stops the search. Every later entry began at or after this entry's last stable offset, which is outside the
-      // read.
+      // Stops the search. The transactions of all later entries began at or after this entry's last stable offset. That
+      // offset is beyond the range that is being read.
       if (entry.lastStableOffset >= endOffset) return found;
     }
   }

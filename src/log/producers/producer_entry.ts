@@ -56,7 +56,7 @@ export class ProducerEntry {
     return firstSequence === (this.lastSequence + 1) % SEQUENCES;
   }
 
-  /** Returns the remembered batch of which `batch` is a duplicate, or null if there is none. */
+  /** If `batch` is a duplicate of a remembered batch, returns the remembered batch. Otherwise returns null. */
   findDuplicate(batch: BatchView): WrittenBatch | null {
     if (batch.producerEpoch !== this.producerEpoch) return null;
     const { baseSequence, lastSequence } = batch;
@@ -92,8 +92,8 @@ export class ProducerEntry {
   }
 
   /**
-   * Reconstructs the producer's state before `offset` from its kept batches. Returns null if the producer may not have
-   * existed before that offset.
+   * Reconstructs the state that the producer had before `offset`, using its remembered batches. Returns null if the
+   * producer may not have existed before that offset.
    */
   before(offset: number): ProducerEntry | null {
     const then = this.copy();
@@ -115,8 +115,8 @@ export class ProducerEntry {
 
   /**
    * Writes the producer to a snapshot, with one entry per remembered batch, oldest first. So a retry of any of these
-   * batches is still detected after a restart. Kafka writes only one entry per producer; if it reads several, it uses
-   * the last.
+   * batches is still detected after a restart. Kafka itself writes only one entry per producer. When Kafka reads
+   * several entries for a producer, it uses the last one.
    */
   writeTo(snapshot: ProducerSnapshotWriter): void {
     const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset, lastTimestampMs } = this;

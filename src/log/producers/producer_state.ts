@@ -1,10 +1,10 @@
 /**
- * The idempotent and transactional producers of a partition (KIP-98, KIP-360): decides whether a batch may be appended,
- * is a duplicate, or is out of sequence. The state follows from the batches in the log alone, so a follower or a
- * recovery that replays them reaches the same state.
+ * Tracks the idempotent and transactional producers of a partition (KIP-98, KIP-360). Decides whether a batch may be
+ * appended, is a duplicate, or is out of sequence. The state depends only on the batches in the log. So a follower, or
+ * recovery, reaches the same state by replaying the batches.
  *
  * As in Kafka 4, an unknown or forgotten producer may begin with any sequence. UNKNOWN_PRODUCER_ID is never returned,
- * because producers could only react to it by risking a duplicate.
+ * because any reaction of a producer to that error would risk a duplicate.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -32,9 +32,9 @@ export interface CompletedTxn {
 }
 
 /**
- * Tracks a pending verification request, which checks with the transaction coordinator that the partition is part of
- * the transaction (KIP-890). A marker that arrives before the response invalidates the guard. Otherwise the waiting
- * batch would begin a transaction that never ends.
+ * Tracks a pending verification request. The request asks the transaction coordinator whether the partition is part of
+ * the transaction (KIP-890). If a marker arrives before the response, this guard becomes invalid. Otherwise the batch
+ * that waits for the response would begin a transaction that never ends.
  */
 export interface VerificationGuard {
   readonly producerId: Long;
@@ -113,7 +113,7 @@ export class ProducerState {
    * begins at the end of the log.
    */
   readonly #ongoing = new Map<Long, number>();
-  /** Transactions whose markers the high watermark has not passed yet, in marker order. */
+  /** The ended transactions whose markers are not yet below the high watermark, in marker order. */
   #unreplicated: CompletedTxn[] = [];
   /** The cached first unstable offset: -1 if there is none, -2 if it must be recomputed. */
   #firstUnstable = -1;
@@ -148,7 +148,7 @@ export class ProducerState {
     return this.#ongoing.size;
   }
 
-  /** Where the first of the open transactions begins; -1 when none is open. */
+  /** The first offset of the oldest open transaction; -1 if no transaction is open. */
   get firstUndecidedOffset(): number {
     for (const offset of this.#ongoing.values()) return offset;
     return -1;
@@ -289,8 +289,8 @@ export class ProducerState {
     entry.addBatch(batch, lastOffset);
     if (!batch.isTransactional) return null;
     if (this.#guards.size > 0) this.#guards.delete(producerId);
-    // Only a batch with records opens a transaction. Compaction in earlier versions left empty transactional batches
-    // without their markers.
+    // Only a batch with records opens a transaction. In earlier versions, compaction could keep an empty transactional
+    // batch but remove its marker.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
@@ -326,7 +326,10 @@ export class ProducerState {
     return completed;
   }
 
-  /** Forgets producers without an open transaction that last wrote `expirationMs` or longer ago. */
+  /**
+   * Forgets producers that have written nothing for at least `expirationMs`. Producers with an open transaction are
+   * kept.
+   */
   expire(nowMs: number, expirationMs: number): void {
     for (const entry of this.#producers.values()) {
       const isIdle = entry.currentTxnFirstOffset < 0 && nowMs - entry.lastTimestampMs >= expirationMs;
@@ -363,9 +366,9 @@ export class ProducerState {
   }
 
   /**
-   * Encodes the producer state before `offset`, for a copy of the log that starts at that offset. The copy can then
-   * detect duplicates of earlier batches, and derives later state from its own batches. Returns no bytes if no producer
-   * wrote before `offset`.
+   * Encodes the producer state as it was before `offset`. This is used for a copy of the log that starts at that
+   * offset. With this state, the copy can detect duplicates of earlier batches. The copy derives all later state from
+   * its own batches. Returns no bytes if no producer wrote before `offset`.
    */
   encodeBefore(offset: number): Uint8Array {
     const earlier = [...this.#producers.values()].flatMap((entry) => entry.before(offset) ?? []);
@@ -398,8 +401,8 @@ const LAST_EPOCH = 32767;
 
 /**
  * Returns true if a marker with the producer's current epoch is late and would end the wrong transaction. In
- * transaction version 2, a marker has a higher epoch than the transaction it ends, so the open transaction must be a
- * later one. If no transaction is open, the marker is a harmless retry.
+ * transaction version 2, a marker ends a transaction of a lower epoch. An open transaction with the same epoch as the
+ * marker must therefore have begun later. If no transaction is open, the marker is a harmless retry.
  */
 function isOfLaterTxn(entry: ProducerEntry): boolean {
   return entry.currentTxnFirstOffset >= 0 && entry.producerEpoch < LAST_EPOCH;
@@ -411,8 +414,8 @@ export function checkBatch(entry: ProducerEntry | undefined, batch: BatchView): 
   if (entry === undefined || entry.producerEpoch < 0) return null;
   const { producerEpoch } = batch;
   if (producerEpoch < entry.producerEpoch) return "invalid-producer-epoch";
-  // Checks the sequence. A new epoch must start at 0. So must an epoch that has only markers so far, because its last
-  // sequence is -1.
+  // Checks the sequence. The first batch of a new epoch must have sequence 0. The same applies if the epoch has only
+  // markers so far, because its last sequence is then -1.
   const isNext = producerEpoch > entry.producerEpoch
     ? batch.baseSequence === 0
     : entry.isNext(batch.baseSequence);

@@ -68,7 +68,8 @@ const scratch = new Uint8Array(BATCH_HEADER_BYTES);
 
 /**
  * Reads whole batches from the page cache, starting at the requested offset. Returns null if the caller must read from
- * the disk instead: the data or the index is not in memory, there is damage, or empty batches must be skipped.
+ * the disk instead. That is the case if the data or the index is not in memory, if there is damage, or if empty batches
+ * must be skipped.
  */
 export function readCached(
   log: PartitionLog,
@@ -118,8 +119,8 @@ function findFirst(header: HeaderReader, { index, offset, upTo, maxBytes }: Inde
 const endOf = ({ nextPosition: to, nextOffset: endOffset }: HeaderReader) => ({ to, endOffset });
 
 /**
- * Finds where a read that starts at the current batch ends: after the last batch that is below `upTo` and fits into
- * `maxBytes`.
+ * Finds the end position of a read that starts at the current batch. The read ends after the last batch that is below
+ * `upTo` and fits into `maxBytes`.
  */
 function findEnd(
   header: HeaderReader,

@@ -59,8 +59,8 @@ export class FileRecords implements RecordsSource {
 }
 
 /**
- * Returns the error that closes a connection when the records for its response were truncated or deleted before they
- * were sent.
+ * Creates the error that closes a connection. It is used when the records of a response were truncated or deleted
+ * before they could be sent.
  */
 export function recordsCutOff(): NetworkError {
   return new NetworkError("reset", "the log was truncated before the records were sent");

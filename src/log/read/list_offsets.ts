@@ -1,4 +1,7 @@
-/** Finds offsets by timestamp (ListOffsets, KIP-33, KIP-734), exactly: down to the record within its batch. */
+/**
+ * Finds offsets by timestamp (ListOffsets, KIP-33, KIP-734). The result is the offset of the exact record, not just of
+ * its batch.
+ */
 
 import type { Long } from "../../core/bytes/long.ts";
 import { type Loop, runSteps } from "../../core/work/runner.ts";
@@ -27,7 +30,9 @@ export interface TimestampOffset {
 /** The result of a search by timestamp: null when no record matches. */
 export type TimestampSearch = TimestampOffset | null | "storage-error" | "corrupt-message";
 
-/** The first record, from the log start offset on, whose timestamp is at or after `timestampMs`. */
+/**
+ * Finds the first record whose timestamp is at or after `timestampMs`. Records below the log start offset are ignored.
+ */
 export function offsetForTimestamp(log: PartitionLog, timestampMs: Long): Promise<TimestampSearch> {
   return search(log, function* () {
     for (const segment of [...log.segments.list]) {
@@ -48,8 +53,8 @@ export function offsetOfMaxTimestamp(log: PartitionLog): Promise<TimestampSearch
       log,
       (segment) => isCut(segment) ? largestOfRecords(log, segment) : waitFor(largestTimestamp(log, segment)),
     );
-    // "gone" means that no record has the indexed timestamp, because Kafka also indexes batches that compaction has
-    // emptied. In that case, searches again in the batches themselves.
+    // "gone" means that no record has the indexed timestamp. This can happen because Kafka also indexes batches that
+    // compaction has emptied. In that case, the search is repeated in the batches themselves.
     if (found !== "gone") return found;
     const again = yield* findLargest(log, (each) => largestOfRecords(log, each));
     return again === "gone" ? null : again;
@@ -131,7 +136,10 @@ function* largestOfRecords(log: PartitionLog, segment: Segment): Steps<Long> {
   return largest;
 }
 
-/** The largest timestamp of a batch's records from `startOffset` on, -1 when they cannot be read. */
+/**
+ * Returns the largest timestamp in a batch, ignoring records below `startOffset`. Returns -1 if the records cannot be
+ * read.
+ */
 function largestInBatch(batch: BatchView, startOffset: number): Long {
   let largest: Long = NO_TIMESTAMP;
   try {

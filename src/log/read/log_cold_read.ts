@@ -41,8 +41,8 @@ export async function loadRecords(
     ) {
       return await readAgain(log, fetchOffset, maxBytes, options);
     }
-    // Discards the result if the records were deleted during the read, because the information about their aborted
-    // transactions is gone too.
+    // Discards the result if the records were deleted during the read. The deletion also removed the information about
+    // their aborted transactions.
     const isDeleted = fetchOffset < log.logStartOffset;
     if (bytes.length === 0) return isDeleted ? OUT_OF_RANGE : NO_RECORDS;
     const giveBack = () => log.context.pool.readBuffers.release(bytes);
@@ -94,8 +94,8 @@ async function readFrom(
 }
 
 /**
- * Returns the offset after the batches in `bytes` if all of them are empty. Returns null if there are no batches, or if
- * one has records.
+ * If all batches in `bytes` are empty, returns the offset after the last one. Returns null if `bytes` has no batches,
+ * or if any batch has records.
  */
 function endOfEmpty(bytes: Uint8Array): number | null {
   const cursor = new BatchCursor(bytes);

@@ -11,14 +11,14 @@ export interface ReadOptions {
   /** Return the first batch even when it alone is larger than `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
   /**
-   * Whether to skip the empty batches that compaction leaves, if a batch with records follows; false by default. On a
-   * response with only empty batches, some consumers fail, and others advance by just one offset. Replicas need the
-   * empty batches.
+   * Whether to skip the empty batches that compaction leaves; false by default. They are skipped only if a batch with
+   * records follows. If a response has only empty batches, some consumers fail, and others advance by just one offset.
+   * Replicas need the empty batches.
    */
   readonly skipEmptyBatches?: boolean;
   /**
-   * Whether to verify each batch's leader epoch against the log's epoch cache; false by default. A follower takes its
-   * epochs from the batches, and no checksum covers them.
+   * Whether to verify each batch's leader epoch against the log's epoch cache; false by default. This matters for
+   * followers: they take their epochs from the batches, and no checksum covers the epoch field.
    */
   readonly checkEpochs?: boolean;
 }
@@ -82,8 +82,8 @@ export class BorrowedBytes implements RecordsSource {
   }
 
   /**
-   * Hands over the buffer, so that it is sent without a copy. Returns null for a small buffer, where a copy costs less
-   * than a separate write.
+   * Hands over the buffer, so that it is sent without a copy. Returns null for a small buffer, because copying it costs
+   * less than a separate write.
    */
   hold(): HeldMemory | null {
     const bytes = this.#bytes;

@@ -13,7 +13,9 @@ import {
   STORAGE_ERROR,
 } from "./log_read.ts";
 
-/** A reader within this many bytes of the log end will soon need new appends, so they are cached. */
+/**
+ * New appends are cached if a reader is within this many bytes of the log end, because that reader will soon need them.
+ */
 const NEAR_END_BYTES = 8 * 1024 * 1024;
 
 /** See {@link PartitionLog.read}. */
@@ -32,7 +34,8 @@ export function readLog(
   if (isNearEnd(log, fetchOffset)) tail.onReader();
   if (fetchOffset >= upTo) return NO_RECORDS;
   const { minOneBatch } = options;
-  // Returns at once if no space is left. A fetch also reads its remaining partitions after its response is full.
+  // Returns at once if no space is left. This case occurs because a fetch still visits its remaining partitions after
+  // its response is full.
   if (maxBytes <= 0 && !minOneBatch) return NO_RECORDS;
   if (fetchOffset >= tail.firstOffset) {
     const records = tail.slice(fetchOffset, maxBytes, { upTo, minOneBatch });
@@ -57,7 +60,7 @@ function tryCached(log: PartitionLog, options: CachedReadOptions): LogRead | nul
   }
 }
 
-/** Whether at most about {@link NEAR_END_BYTES} follow `offset`. */
+/** Returns whether `offset` is within about {@link NEAR_END_BYTES} of the log end. */
 function isNearEnd({ active, logEndOffset }: PartitionLog, offset: number): boolean {
   if (offset === logEndOffset) return true;
   const part = (logEndOffset - offset) / (logEndOffset - active.baseOffset);

@@ -58,8 +58,8 @@ export class ReadBuffers {
   }
 
   /**
-   * Decrements the reference count of a buffer, and returns it to the pool at zero. Ignores buffers that are not from
-   * this pool or are already free.
+   * Decrements the reference count of a buffer. When the count reaches zero, the buffer goes back to the pool. Ignores
+   * buffers that are not from this pool or are already free.
    */
   release({ buffer }: Uint8Array): void {
     const users = this.#lent.get(buffer);

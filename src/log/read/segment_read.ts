@@ -20,7 +20,9 @@ export interface SegmentReadOptions extends ReadOptions {
   readonly index: OffsetIndex;
 }
 
-/** What the log knows about a segment. The batches read from the file are checked against it. */
+/**
+ * The log's information about a segment. The batches that are read from the file are checked against this information.
+ */
 export interface SegmentTruth {
   /** The exclusive end offset of the segment. */
   readonly endOffset: number;
@@ -151,8 +153,8 @@ class OffsetSearch {
   }
 
   /**
-   * Returns true if the requested offset may be inside a skipped batch with wrong offsets. `to` is where the next
-   * correctly placed batch begins.
+   * Returns true if the requested offset may be inside a batch that was skipped because of wrong offsets. `to` is the
+   * first offset of the next correctly placed batch.
    */
   isMissing(to: number): boolean {
     const mayBe = this.#misplaced.mayFill({ from: this.nextOffset, to });
@@ -160,8 +162,8 @@ class OffsetSearch {
   }
 
   /**
-   * Advances `batch` through its buffer, which was read at the file position `position`. Returns true at the requested
-   * batch, and false if the next header is outside the buffer.
+   * Advances `batch` through its buffer. The buffer was read from the file at `position`. Returns true when the
+   * requested batch is reached. Returns false if the next header is outside the buffer.
    */
   async run(batch: BatchView, position: number): Promise<boolean | SegmentDamage> {
     const remaining = this.#segment.sizeBytes - position;
@@ -179,8 +181,8 @@ class OffsetSearch {
         if (lastOffset >= this.#offset) {
           if (baseOffset <= this.#offset) return true;
           if (isMissing) return MISSING;
-          // Verifies the checksum of the previous batch before accepting an offset gap. Corruption that lowers that
-          // batch's last offset would look like a gap.
+          // Verifies the checksum of the previous batch before accepting an offset gap. If corruption had lowered the
+          // last offset of that batch, the result would look like a gap.
           const isHidden = previousAt >= 0 && verifyBatch(bytes, previousAt) === "crc mismatch";
           return isHidden ? MISSING : true;
         }

@@ -1,6 +1,7 @@
 /**
- * Validates data from a file before it is sent: a disk may return different bytes than were written. Some of Kafka's
- * consumers never check the checksum, and no checksum covers offsets and leader epochs.
+ * Validates data from a file before it is sent, because a disk may return different bytes than were written. Consumers
+ * cannot be relied on for this. Some of Kafka's consumers never check the checksum, and no checksum covers offsets and
+ * leader epochs.
  */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../records/batch.ts";
@@ -15,7 +16,7 @@ export interface BatchesWanted {
   readonly maxBytes: number;
   /** All batches must end before this offset. */
   readonly upTo: number;
-  /** Where the next segment begins, or the log ends. */
+  /** The base offset of the next segment, or the log end offset if this is the last segment. */
   readonly endOffset: number;
   /** The number of bytes from the start of the buffer to the end of the segment. */
   readonly remaining: number;
@@ -24,8 +25,9 @@ export interface BatchesWanted {
 }
 
 /**
- * Verifies the batches in `bytes`, and returns the position where they end, or a description of the damage. If one
- * batch is damaged, the batches before it are withheld too, because it may be their abort marker.
+ * Verifies the batches in `bytes`. Returns the position where they end, or a description of the damage. If one batch is
+ * damaged, the valid batches before it are not returned either. The damaged batch may be the abort marker of their
+ * transaction.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;
@@ -39,8 +41,8 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
     if (end > from) {
       const leavesGap = firstOffsetOf(batch, nextOffset) > nextOffset;
       const following = leavesGap ? offsetAt(bytes, end + batch.sizeBytes, remaining) : null;
-      // Stops before a batch that follows an offset gap, if the next header is not in the buffer. The next read starts
-      // at this batch and can check its offsets.
+      // A batch after an offset gap can be checked only with the next batch's header. If that header is not in the
+      // buffer, stops before this batch. The next read starts at this batch and can check its offsets.
       if (following === undefined) break;
       if (isMisplaced(batch, { from: nextOffset, to: endOffset }, following)) break;
     }
@@ -53,8 +55,9 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
 }
 
 /**
- * Returns the base offset of the batch at `at`: null if there is no batch, undefined if its header is not in `bytes`.
- * `remaining` is the number of bytes from the start of `bytes` to the end of the segment.
+ * Returns the base offset of the batch at position `at`. Returns null if no batch is there. Returns undefined if the
+ * batch's header is not in `bytes`. `remaining` is the number of bytes from the start of `bytes` to the end of the
+ * segment.
  */
 export function offsetAt(bytes: Uint8Array, at: number, remaining: number): number | null | undefined {
   if (at < remaining && bytes.length - at < headerBytes(remaining - at)) return undefined;

@@ -1,7 +1,7 @@
 /**
- * The most recently appended bytes, kept in memory so that fetches at the end of a log touch no file. All logs share
- * one budget: the newest chunk evicts the oldest chunk of any log, and reuses its buffer instead of leaving it to the
- * garbage collector.
+ * Keeps the most recently appended bytes in memory, so that fetches at the end of a log read no file. All logs share
+ * one memory budget. A new chunk evicts the oldest chunk, which may belong to any log. The new chunk reuses the evicted
+ * buffer, so the garbage collector has no work.
  */
 
 import type { HeldFile } from "../../platform/network/held_bytes.ts";
@@ -12,7 +12,8 @@ import type { Segment } from "../segments/segment.ts";
 const SMALLEST_CHUNK_BYTES = 4 * 1024;
 const LARGEST_CHUNK_BYTES = 1024 * 1024;
 /**
- * Caching of a log stops after this many bytes are appended without a read at its end. It resumes with the next read.
+ * A log is no longer cached once this many bytes were appended and nobody has read its end. Caching resumes with the
+ * next read.
  */
 const UNREAD_BYTES = 16 * 1024 * 1024;
 /**
@@ -27,8 +28,8 @@ const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 export interface TailChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /**
-   * The reusable buffer behind this chunk. Its generation changes on reuse, which lets an unsent slice detect that its
-   * bytes were overwritten.
+   * The reusable buffer that holds this chunk. The buffer's generation number changes on each reuse. An unsent slice
+   * uses that number to detect that its bytes were overwritten.
    */
   readonly slot: ChunkSlot;
   readonly generation: number;
@@ -96,9 +97,9 @@ export class TailCache {
 }
 
 /**
- * A range of cached batches, in one chunk or several consecutive chunks. Its bytes stay valid even if the log is
+ * A range of cached batches, in one chunk or in several consecutive chunks. The bytes stay valid even if the log is
  * truncated or deleted before they are sent. If a chunk's buffer was reused meanwhile, the slice reads from the file
- * instead, which fails if the records are gone.
+ * instead. That read fails if the records are gone.
  */
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
@@ -153,7 +154,7 @@ export class TailSlice implements RecordsSource {
 }
 
 /**
- * The view of a log's tail cache for code outside the log. It allows reading, and also clearing, which is harmless
+ * The view of a log's tail cache for code outside the log. It allows reading and clearing. Clearing is harmless,
  * because it only makes reads slower.
  */
 export type RecentRecords = Pick<LogTail, "firstOffset" | "slice" | "onReader" | "clear">;
@@ -180,7 +181,10 @@ export class LogTail {
     return this.#chunks.includes(chunk);
   }
 
-  /** Returns a function that is true as long as the log has not been truncated since this call. */
+  /**
+   * Returns a function that checks for truncations. The function returns true if the log has not been truncated since
+   * `watch` was called.
+   */
   watch(): () => boolean {
     const truncations = this.truncations();
     return () => this.truncations() === truncations;
@@ -264,9 +268,9 @@ export class LogTail {
   }
 
   /**
-   * Returns whole batches below `upTo`, starting with the one that holds `offset`; null if there are none. The result
-   * stays within one segment and within `maxBytes`, except that `minOneBatch` allows a larger first batch. `offset`
-   * must be in the cache.
+   * Returns whole batches below `upTo`, starting with the batch that holds `offset`. Returns null if there are none.
+   * The result stays within one segment and within `maxBytes`. With `minOneBatch`, the first batch may exceed
+   * `maxBytes`. `offset` must be in the cache.
    */
   slice(offset: number, maxBytes: number, { upTo, minOneBatch }: ReadOptions): TailSlice | null {
     let index = this.#chunkOf(offset);
@@ -308,7 +312,7 @@ export class LogTail {
     return index;
   }
 
-  /** Evicts the chunks of `segments`, which were removed from the log, and all older chunks. */
+  /** Evicts the chunks of `segments` after these segments were removed from the log. Also evicts all older chunks. */
   dropSegments(segments: readonly Segment[]): void {
     const last = this.#chunks.findLast((chunk) => segments.includes(chunk.segment));
     if (last !== undefined) this.dropThrough(last);
@@ -340,8 +344,9 @@ const START = 0;
 const LAST_OFFSET = 1;
 
 /**
- * Returns the index of the first batch whose start position or last offset (selected by `number`) is at least `least`.
- * Returns `batchCount` if there is none. The binary search is written inline, for speed.
+ * Returns the index of the first batch whose value is at least `least`, or `batchCount` if there is none. The parameter
+ * `number` selects the value: the batch's start position or its last offset. The binary search is written inline, for
+ * speed.
  */
 function findBatch({ batches, batchCount }: TailChunk, number: 0 | 1, least: number): number {
   let low = 0;
@@ -374,7 +379,8 @@ function batchStart(chunk: TailChunk, offset: number): number {
 function batchesEnd(chunk: TailChunk, from: number, maxBytes: number, upTo: number): number {
   const end = upTo >= chunk.nextOffset ? chunk.length : batchStart(chunk, upTo);
   if (end - from <= maxBytes) return Math.max(from, end);
-  // Leaves out the last batch that begins at or before the limit, because that batch ends after the limit.
+  // Finds the batch that crosses the size limit, and leaves that batch out. It is the last batch that begins at or
+  // before the limit.
   const last = findBatch(chunk, START, from + maxBytes + 1) - 1;
   return Math.max(from, chunk.batches[last * 2]!);
 }

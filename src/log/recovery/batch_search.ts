@@ -1,4 +1,7 @@
-/** Finds the next valid batch after damage in a segment's file, where lengths cannot be trusted. */
+/**
+ * Finds the next valid batch after a damaged part of a segment's file. The length fields in that part cannot be
+ * trusted.
+ */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DiskFile } from "../../platform/disk.ts";
@@ -16,7 +19,8 @@ export interface BatchSearch {
   /** Where the damaged batch begins. */
   readonly damagedAt: number;
   /**
-   * The position where the search starts. It is before the damage if the length of the previous batch is not verified.
+   * The position where the search starts. If the length of the previous batch is not verified, the search starts before
+   * the damage.
    */
   readonly from: number;
   /** The size of the file. */
@@ -24,7 +28,8 @@ export interface BatchSearch {
   /** Returns true if the offsets of `batch` are plausible at this point of the segment. */
   readonly fits: (batch: BatchView) => boolean;
   /**
-   * Accepts only a batch that continues the offsets of the damaged batch, because a torn write may contain any bytes.
+   * If true, a batch is accepted only if its offsets continue those of the damaged batch. This is needed because a torn
+   * write may contain any bytes.
    */
   readonly mustContinue: boolean;
   /** Whether the batch at a position has a valid checksum. */
@@ -37,8 +42,9 @@ export function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch
   const damaged = yield* headerAt(file, damagedAt);
   if (damaged === null && search.mustContinue) return null;
   const continues = (batch: BatchView) => batch.baseOffset === damaged?.nextOffset;
-  // First tries the position that the damaged batch's length field points to, because that field is usually intact. A
-  // byte-by-byte search could mistake a batch embedded in a record for a batch of the log.
+  // First tries the position given by the length field of the damaged batch, because that field is usually intact. A
+  // byte-by-byte search is less reliable: a record may contain a whole batch, which the search could mistake for a
+  // batch of the log.
   if (damaged !== null && checkFrame(damaged.bytes, 0, to - damagedAt) === null) {
     const position = damagedAt + damaged.sizeBytes;
     const next = yield* headerAt(file, position);

@@ -1,4 +1,4 @@
-/** Reads the leader epochs from the batches of a log, where the checkpoint file lacks them. */
+/** Reads leader epochs from the batches of a log when they are missing from the checkpoint file. */
 
 import type { Steps } from "../../core/work/steps.ts";
 import { type EpochEntry, LeaderEpochCache } from "../files/leader_epoch_cache.ts";
@@ -42,9 +42,9 @@ export class EpochLearner {
 }
 
 /**
- * Reads the leader epochs that are missing at the start of `epochs` from the batches. It covers the offsets from
- * `logStartOffset` to the first known epoch, or to `logEndOffset`. Epochs are missing if their file is gone, or if a
- * crash lost a later log start offset. Throws DiskError.
+ * Completes `epochs` with the earliest leader epochs, which it reads from the batches. The scan starts at
+ * `logStartOffset`. It ends at the first known epoch, or at `logEndOffset`. Epochs can be missing if their file is
+ * gone, or if a crash has lost an increase of the log start offset. Throws DiskError.
  */
 export function* completeEpochs(
   epochs: LeaderEpochCache,

@@ -62,7 +62,7 @@ export class FoundSegments {
     }
     this.list.sort((a, b) => a.baseOffset - b.baseOffset);
     const last = this.list.at(-1);
-    // Uses the modification time of the last segment as its creation time, which is not stored and cannot be later.
+    // The creation time of the last segment is not stored. Its modification time is used instead, as an upper bound.
     if (last !== undefined) {
       last.createdMs -= Math.max(0, context.clock.wallMs() - disk.modifiedMs(last.path(LOG_SUFFIX)));
     }
@@ -81,9 +81,9 @@ export class FoundSegments {
   }
 
   /**
-   * Returns the log start offset, cross-checked with the leader epoch file. The start offset checkpoint has no
-   * checksum, but after a clean shutdown the first leader epoch starts at the same offset. If the two differ, the lower
-   * is used, so that a corrupt number deletes no records.
+   * Returns the log start offset after checking it against the leader epoch file. The start offset checkpoint has no
+   * checksum. But after a clean shutdown, the first leader epoch must start at the same offset. If the two offsets
+   * differ, the lower one is used, so that a corrupt number deletes no records.
    */
   confirmedStart([first]: readonly EpochEntry[], saved: SavedStart): number {
     const { logStartOffset } = saved;
@@ -155,7 +155,7 @@ export class FoundSegments {
     segment.firstTimestamp = UNREAD;
     segment.maxTimestamp = NaN;
     // If the offset index is missing, rebuilds the aborted-transaction index too. An operator may have deleted all
-    // index files to have them rebuilt, as is common with Kafka.
+    // index files to force a rebuild, which is common practice with Kafka.
     if (!names.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX)) segment.abortedTxns = null;
     if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);
     return segment;

@@ -47,8 +47,8 @@ export interface OpenLogOptions {
   /** From `cleaner-offset-checkpoint`; 0 when it has no entry. */
   readonly firstDirtyOffset?: number;
   /**
-   * Called when a log has lost more data than a kill of the process can explain. The log may then lack acknowledged
-   * records.
+   * Called when a log has lost more data than would be expected after a kill of the process. The log may then lack
+   * acknowledged records.
    */
   readonly onLoss?: () => void;
   /** See {@link PartitionLog.isRepairable}; false by default. */
@@ -102,8 +102,8 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
     log.readsPastGaps = true;
   }
   if (log.isShort) log.integrity.formerEpochs = savedEpochs;
-  // Saves the inventory now only if it already exists or the log is damaged. A first inventory is saved later in the
-  // background, because thousands of logs may need one.
+  // Saves the inventory now only if an inventory already exists or the log is damaged. Otherwise the log's first
+  // inventory is saved later in the background, because thousands of logs may need one.
   if (holdings !== null || log.isShort || log.integrity.needsRepair) yield log.saveInventory();
   found.removeDeleted();
   return log;
@@ -124,8 +124,8 @@ function markDamage(
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
   integrity.onDeleted(logStartOffset);
   integrity.isEndProven = options.cleanShutdown && opened.intact;
-  // Expects the log to reach its high watermark only if no power cut is possible. A power cut may lose records above
-  // the recovery point, and that is not damage.
+  // Expects the log to reach its high watermark only if there cannot have been a power cut. A power cut may lose
+  // records above the recovery point, and that loss does not count as damage.
   const written = options.isAllWritten ? options.highWatermark : 0;
   const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
   const { expectedEnd } = integrity;
@@ -161,7 +161,8 @@ function* assemble(
   epochs.truncateFromStart(logStartOffset);
   epochs.truncateFromEnd(logEndOffset);
   // Reads missing epochs from the batches, unless the epoch file is from a clean shutdown. Such a file is complete even
-  // if it starts later than the log, because older record formats have no epochs.
+  // if its first epoch begins after the start of the log. The earlier batches then have an older record format, which
+  // has no epochs.
   if (known === null || !opened.intact) yield* completeEpochs(epochs, list, { logStartOffset, logEndOffset });
   const recoveryPoint = opened.isDurable
     ? logEndOffset
@@ -250,8 +251,8 @@ function* openProducers(
 }
 
 /**
- * Removes producer snapshots that recovery cannot use, and returns the offsets of the others. It keeps the newest
- * snapshot and those at segment boundaries.
+ * Removes the producer snapshots that recovery cannot use. Keeps the newest snapshot and the snapshots at segment
+ * boundaries, and returns their offsets.
  */
 function keepUsefulSnapshots(
   context: LogContext,
@@ -302,13 +303,16 @@ export function createLog(
 interface OpenedSegments {
   readonly list: Segment[];
   readonly nextOffset: number;
-  /** True if the last segment and its indexes were as a clean shutdown leaves them, so that no recovery was needed. */
+  /** True if no recovery was needed, because the last segment and its indexes showed a clean shutdown. */
   readonly intact: boolean;
   /** False when the last segment is written but not synced. */
   readonly isDurable: boolean;
   /** The segments in which recovery found damage. They were not truncated and need a repair. */
   readonly suspects: readonly SuspectSegment[];
-  /** True if recovery truncated a complete last batch with a wrong checksum, and a crash cannot explain that fault. */
+  /**
+   * True if recovery removed the last batch because of a wrong checksum, although the batch was complete and a crash
+   * cannot explain the fault.
+   */
   readonly isEndDamaged: boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Rebuilds a log's producer state at an offset, from the newest snapshot before that offset and the batches after it.
- * Also rebuilds lost aborted-transaction indexes. That needs the producer state, because a marker does not say where
- * its transaction began.
+ * Rebuilds a log's producer state at an offset. It starts from the newest snapshot before that offset, and replays the
+ * batches after the snapshot. Also rebuilds lost aborted-transaction indexes. Those indexes need the producer state,
+ * because a marker does not say where its transaction began.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -70,7 +70,8 @@ function loadNewestSnapshot(
  * snapshot that it started from. Throws DiskError.
  *
  * Batches below the log start offset are replayed too if they still exist, because a producer's next sequence depends
- * on them. A snapshot older than the first segment is ignored, because the batches in between are gone.
+ * on them. A snapshot that is older than the first segment is ignored, because the batches between the snapshot and
+ * that segment are gone.
  */
 export function* rebuildProducers(
   context: LogContext,
@@ -95,7 +96,10 @@ export function* rebuildProducers(
   return snapshot;
 }
 
-/** Applies the batches of `segments` from `from` up to `to` to `producers`. Throws DiskError. */
+/**
+ * Replays the batches of `segments` in the offset range [`from`, `to`), and updates `producers` with them. Throws
+ * DiskError.
+ */
 function* replayProducers(
   producers: ProducerState,
   segments: readonly Segment[],

@@ -1,13 +1,14 @@
 /**
- * Recovery after an unclean stop. Data after the recovery point may be lost, torn or out of order, so every batch from
- * there on is verified. The log is truncated at the first batch that is torn or has a wrong checksum, or where a power
- * cut lost the end of a segment. The auxiliary files for those batches are not trusted: indexes, epochs and producers
- * are rebuilt from the batches.
+ * Recovery after an unclean stop. Data after the recovery point may be lost, torn or out of order, so every batch after
+ * that point is verified. The log is truncated at the first batch that is torn or has a wrong checksum. It is also
+ * truncated where a power cut lost the end of a segment. The auxiliary files for the verified batches are not trusted:
+ * indexes, epochs and producers are rebuilt from the batches.
  *
- * If only the process was killed, the operating system has all written data. Then only the headers are read, to build
- * the indexes and to find an incomplete last batch, and nothing waits for checksums or the disk.
+ * If only the process was killed, the operating system still has all written data. Recovery then reads only the
+ * headers, to build the indexes and to find an incomplete last batch. It does not wait for checksums or for the disk.
  *
- * A fault that no crash explains is damage. The batches after it stay, and its segment is left to a repair.
+ * If a crash cannot explain a fault, the fault counts as damage. The batches after the damage stay, and the segment is
+ * repaired later.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -45,8 +46,8 @@ export interface RecoveryOptions {
   /** Whether all written data is present, synced or not; only the last write may be incomplete. */
   readonly isAllWritten: boolean;
   /**
-   * A fault below this offset counts as damage to repair, because a crash cannot explain it. 0 for a log that does not
-   * support repair.
+   * A crash cannot explain a fault below this offset, so such a fault counts as damage that needs a repair. The value
+   * is 0 for a log that does not support repair.
    */
   readonly damageBelow: number;
 }
@@ -187,11 +188,11 @@ function* removeFollowing(
 }
 
 /**
- * Detects whether a power cut lost the end of a segment, which leaves only an offset gap before the next segment.
- * Returns a description of the missing offsets, or null.
+ * Detects whether a power cut lost the end of a segment. The only sign of such a loss is an offset gap before the next
+ * segment. Returns a description of the missing offsets, or null.
  *
- * Two kinds of gap are not a loss. One follows a segment with internal gaps, which was compacted. The other is followed
- * by an index file, which is written only when everything before it is durable.
+ * In two cases a gap is not a loss. In the first, the segment also has internal gaps, so it was compacted. In the
+ * second, a later segment has an index file. That file is written only when all earlier data is durable.
  */
 function lostBetween(
   found: RecoveredSegment,
@@ -208,8 +209,8 @@ function lostBetween(
 type SegmentRecovery = RecoveryOptions & { readonly endOffset: number };
 
 /**
- * Scans one segment and rebuilds its indexes. If no written data can be lost, reads only the batch headers, unless one
- * of them looks wrong.
+ * Scans one segment and rebuilds its indexes. If all written data is known to be present, reads only the batch headers.
+ * Does a full scan if any header looks wrong.
  */
 function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
   if (options.isAllWritten) {
@@ -303,8 +304,9 @@ function* scanAndIndex(
 /**
  * Returns true if a power cut explains the batch's wrong base offset. `expected` is the correct offset.
  *
- * If a batch starts at the very end of a disk sector, that sector can be lost while the rest survives. The lost bytes
- * read as 0. They hold only the offset and leading zeros of the length, so the checksum is still valid.
+ * A batch may start in the last bytes of a disk sector. That sector can be lost while the rest of the batch survives.
+ * The lost bytes read as 0. They held only the offset and the leading zeros of the length field, so the checksum is
+ * still valid.
  */
 function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
   const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
@@ -341,8 +343,8 @@ function* finishSegment(
 
 /**
  * Rewrites bytes in place, so that the next sync includes them. After a failed sync in an earlier process, the
- * operating system may treat the cached bytes as already on disk. The next sync would then skip them, and a power cut
- * would lose them.
+ * operating system may treat the cached bytes as already on disk. Without the rewrite, the next sync would skip these
+ * bytes, and a power cut would lose them.
  */
 function* rewrite(
   file: DiskFile,
@@ -360,8 +362,8 @@ function* rewrite(
 }
 
 /**
- * Changes the file size and sets it back, so that the next sync writes the size again. If a sync failed in an earlier
- * process, truncated bytes could otherwise come back after a power cut.
+ * Changes the file size and then restores it, so that the next sync writes the size again. A sync of the size may have
+ * failed in an earlier process. Truncated bytes could then come back after a power cut.
  */
 function renewSize(file: DiskFile, size: number): void {
   file.truncate(size + 1);

@@ -1,6 +1,6 @@
 /**
- * Scans the batches of a segment file in bounded memory. It ends at the last valid batch and returns the reason; it
- * throws only when the disk fails.
+ * Scans the batches of a segment file in bounded memory. The scan ends after the last valid batch, and returns the
+ * reason why it ended. It throws only when the disk fails.
  */
 
 import { type Steps, waitFor } from "../../core/work/steps.ts";
@@ -33,7 +33,10 @@ export interface ScanOptions {
   readonly to: number;
   /** Verify checksums. False by default. */
   readonly checkCrc?: boolean;
-  /** For batches above 64 KiB, reads only the header, and `wholeBatch` is false. Cannot be combined with `checkCrc`. */
+  /**
+   * If true, only the header of a batch above 64 KiB is read, and `wholeBatch` is false for that batch. Cannot be
+   * combined with `checkCrc`.
+   */
   readonly headersOnly?: boolean;
   /**
    * Called for every valid batch with its position in the file; returning false ends the scan. The view is valid only
@@ -90,8 +93,8 @@ class Scan {
   /** The end offset of the last correctly placed batch. */
   #nextOffset: number | null;
   /**
-   * The position of the last batch that was accepted without a checksum check, so that its length may be wrong. Null if
-   * there is none.
+   * The position of the last batch that was accepted without a checksum check; null if there is none. The length of
+   * such a batch may be wrong.
    */
   #unverifiedAt: number | null = null;
 

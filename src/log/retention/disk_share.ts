@@ -4,8 +4,8 @@
  */
 
 /**
- * Returns the largest per-log size limit that keeps the sum of `sizes` within `budget` (max-min fairness). Returns
- * Infinity if the sum already fits.
+ * Returns the largest size limit per log for which all logs together fit into `budget` (max-min fairness). Returns
+ * Infinity if the sum of `sizes` already fits.
  */
 export function fairCap(sizes: readonly number[], budget: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);

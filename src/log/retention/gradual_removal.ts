@@ -10,9 +10,9 @@ import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 
 /**
- * Files are truncated at multiples of this size, the largest page size in Linux's cache. A truncation inside a page
- * fills the rest of the page with zeros. If sendfile had already passed that page to a socket, the socket would send
- * the zeros.
+ * Files are truncated at multiples of this size, which is the largest page size in Linux's cache. A truncation inside a
+ * page would fill the rest of the page with zeros. If sendfile had already passed that page to a socket, the socket
+ * would send these zeros.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
 /** The pause after each piece, so that other work can use the disk and the event loop. */

@@ -1,4 +1,4 @@
-/** Reads when the node last ran, and which wall-clock jumps its previous process saved. */
+/** Reads the time at which the node last ran, and the wall-clock jumps that its previous process saved. */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { isFields } from "../../core/text/exact_json.ts";
@@ -31,10 +31,10 @@ function isDoubtful(value: unknown): value is DoubtfulTime {
   return isFields(value) && ["fromMs", "byMs", "leftMs"].every((name) => Number.isFinite(value[name]));
 }
 
-/** How often the remaining waiting time of a clock jump is saved, in milliseconds. */
+/** The interval, in milliseconds, for saving how much longer a clock jump must be ignored. */
 const WRITE_MS = 3_600_000;
 
-/** Saves the wall-clock jumps that retention still ignores, in a file in each data directory. */
+/** Saves the list of wall-clock jumps that retention still ignores. Each data directory has a file for this list. */
 export class DoubtfulTimeFiles {
   readonly #disk: Disk;
   readonly #directories: readonly LogDirectory[];
@@ -49,7 +49,7 @@ export class DoubtfulTimeFiles {
 
   /**
    * Writes the files if the clock jumps have changed. Ignores disk errors, because the logs on that disk will detect
-   * them.
+   * the failure themselves.
    */
   async update({ doubtful }: RetentionClock): Promise<void> {
     const isKnown = doubtful.length === this.#written.length &&

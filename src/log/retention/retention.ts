@@ -1,7 +1,7 @@
 /**
- * Retention: finds the oldest segments of a log that exceed its time or size limit (KIP-58's delete policy). Only
- * whole, replicated segments are removed: nothing at or after the high watermark. With remote storage, this is the
- * local retention.
+ * Retention finds the oldest segments of a log that exceed the log's time or size limit (KIP-58's delete policy). It
+ * removes only whole segments that lie below the high watermark, and so are replicated. With remote storage, this
+ * module handles the local retention.
  */
 
 import type { Long } from "../../core/bytes/long.ts";
@@ -19,12 +19,12 @@ import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import type { RetentionClock } from "./retention_clock.ts";
 
 export interface RetentionOptions {
-  /** An additional size limit for the log, in bytes, besides its configuration: its share of the disk. */
+  /** The log's share of the disk, in bytes. This size limit applies in addition to the log's configuration. */
   readonly maxBytes?: number;
 }
 
 /**
- * The delay before a removed segment's files are deleted when a disk limit is exceeded. It overrides a longer
+ * The delay for deleting the files of a removed segment while a disk limit is exceeded. It overrides a longer
  * `file.delete.delay.ms`.
  */
 const URGENT_DELETE_DELAY_MS = 1000;
@@ -92,14 +92,14 @@ async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs"
 }
 
 /**
- * Returns the offset up to which the log has expired by time: the end of the leading segments whose records are all
- * older than `limitMs`.
+ * Returns the offset up to which the log has expired by time. Starting with the oldest, each segment expires if all its
+ * records are older than `limitMs`.
  */
 function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // A damaged segment expires only when a later segment has expired too. The age of its missing records is unknown,
+    // A damaged segment expires only when a later segment has expired too. The age of the missing records is unknown,
     // and a backup may still restore them.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
@@ -168,8 +168,9 @@ async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Lo
 }
 
 /**
- * Returns {@link newestMs}, capped at the segment's modification time. Local retention of a tiered log uses this.
- * Otherwise records with future timestamps would stay on the local disk although remote storage has them.
+ * Returns {@link newestMs}, capped at the segment's modification time. The local retention of a tiered log uses this
+ * value. Without the cap, records with future timestamps would stay on the local disk, although remote storage has
+ * them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);

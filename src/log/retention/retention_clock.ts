@@ -1,7 +1,7 @@
 /**
- * The clock that retention uses. If the wall clock is set ahead by mistake, as on a machine without a battery, all
- * records would look old. So retention ignores a forward jump for one day, which leaves time to correct the clock. A
- * backward jump applies at once, because it only keeps records longer.
+ * The clock that retention uses. The wall clock may be set ahead by mistake, for example on a machine without a clock
+ * battery. All records would then look old. So retention ignores a forward jump for one day, which leaves time to
+ * correct the clock. A backward jump applies at once, because it only keeps records longer.
  */
 
 import type { Clock } from "../../platform/platform.ts";
@@ -83,7 +83,7 @@ export class RetentionClock {
     return this.#jumps.map(({ untilMs, ...jump }) => ({ ...jump, leftMs: untilMs - monotonicMs }));
   }
 
-  /** Handles a backward jump of `byMs` by cancelling that much of the most recent forward jumps. */
+  /** Handles a backward jump of `byMs`. Subtracts that amount from the most recent forward jumps. */
   #takeBack(byMs: number): void {
     let leftMs = byMs;
     for (const jump of this.#jumps.toReversed()) {

@@ -11,8 +11,8 @@ import { enforceRetention } from "./retention.ts";
 import { RetentionClock } from "./retention_clock.ts";
 
 /**
- * The segment size is limited so that this many segments fit into a log's disk share, because retention removes only
- * whole segments.
+ * The number of segments that must fit into a log's disk share. The segment size is limited accordingly, because
+ * retention removes only whole segments.
  */
 const SEGMENTS_PER_SHARE = 8;
 const MIN_SEGMENT_BYTES = 64 * 1024;

@@ -1,7 +1,7 @@
 /**
- * Detects batches with wrong offsets. No checksum covers a batch's base offset, so disk corruption there goes
- * unnoticed. Some logs also have decreasing offsets because of KAFKA-3919. Such a batch stays on the disk, and all
- * readers skip it.
+ * Detects batches with wrong offsets. No checksum covers a batch's base offset, so a checksum cannot reveal corruption
+ * of that field. Some logs also have decreasing offsets because of KAFKA-3919. A batch with wrong offsets stays on the
+ * disk, and all readers skip it.
  */
 
 import type { BatchView } from "../../records/batch.ts";
@@ -13,7 +13,7 @@ export type BatchOffsets = Pick<BatchView, "baseOffset" | "lastOffset" | "lastOf
 export interface OffsetGap {
   /** The end offset of the preceding batches. */
   readonly from: number;
-  /** The first offset after the gap, which is already in use. */
+  /** The first offset after the gap. A batch already uses this offset. */
   readonly to: number;
 }
 
@@ -26,8 +26,9 @@ export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: num
 }
 
 /**
- * Whether a batch's offsets do not fit between the preceding batches and the end of its segment. `followingOffset` is
- * where the next batch begins, or null; it matters only for a batch that leaves a gap.
+ * Returns true if a batch is misplaced. Its offsets must lie after the preceding batches and before the end of its
+ * segment. `followingOffset` is the base offset of the next batch, or null. It is used only if there is an offset gap
+ * before the checked batch.
  */
 export function isMisplaced(
   batch: BatchOffsets,
@@ -37,8 +38,8 @@ export function isMisplaced(
   const { baseOffset, lastOffset, lastOffsetDelta } = batch;
   if (baseOffset < from || lastOffsetDelta < 0 || lastOffset >= to) return true;
   if (firstOffsetOf(batch, from) === from) return false;
-  // If the next batch begins inside the gap and the current batch would fit before it, then the current batch has the
-  // wrong offset.
+  // The current batch has the wrong offset if two things are true: the next batch begins inside the gap, and the
+  // current batch would fit before the next batch.
   return followingOffset !== null && followingOffset <= lastOffset &&
     lastOffsetDelta < followingOffset - from;
 }
@@ -65,7 +66,7 @@ export class MisplacedBatches {
   }
 
   /**
-   * Returns true if a collected batch overlaps `gap` or would fit into it, so that records may be missing there. Also
+   * Returns true if a collected batch overlaps `gap` or would fit into it. Records may then be missing in the gap. Also
    * resets the collection.
    */
   mayFill({ from, to }: OffsetGap): boolean {

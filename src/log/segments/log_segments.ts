@@ -33,13 +33,13 @@ export class LogSegments {
   /** Segments whose files are still to be removed. */
   readonly #removed = new Set<Segment>();
   /**
-   * The most recently removed segment for each base offset. The files with that offset in their name belong to this
-   * segment, not to one removed earlier.
+   * The most recently removed segment for each base offset. Several removed segments can have the same base offset, and
+   * the files named after that offset belong to the most recent one.
    */
   readonly #lastRemoved = new Map<number, Segment>();
   /**
-   * The offset of the newest producer snapshot among the removed segments. Its file is kept until the next removal,
-   * because newer snapshots may not be written yet.
+   * The base offset of the segment that was removed last. The producer snapshot at this offset is kept until the next
+   * removal, because newer snapshots may not be written yet.
    */
   #lastSnapshot: number[] = [];
   /** A promise chain that runs file deletions one after the other. */
@@ -185,8 +185,8 @@ export class LogSegments {
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
     if (!await this.#isRemovalDurable(segments)) return;
     for (const segment of segments) {
-      // Checks that the `.deleted` files still belong to this segment. A later removed segment with the same base
-      // offset reuses the names, and may still have readers.
+      // Checks that the `.deleted` files still belong to this segment. If a segment with the same base offset was
+      // removed later, it has taken over these file names. That segment may still have readers.
       const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
       try {
         if (segment.sizeBytes > PIECE_BYTES && hasNames()) {
@@ -207,8 +207,8 @@ export class LogSegments {
   async #isRemovalDurable(segments: readonly Segment[]): Promise<boolean> {
     try {
       await this.beforeRemoval();
-      // Makes the renames durable first. If a partly deleted file had its old name after a power cut, recovery would
-      // truncate the log there.
+      // Makes the renames durable first. Otherwise a power cut could leave a partly deleted file under its old name,
+      // and recovery would truncate the log there.
       if (segments.some(({ sizeBytes }) => sizeBytes > PIECE_BYTES)) {
         await this.#context.disk.syncDirectory(this.directory);
       }
@@ -221,8 +221,8 @@ export class LogSegments {
   }
 
   /**
-   * Replaces some adjacent segments with a compacted segment whose files are named `.swap`. The old segments are
-   * renamed as removed. Throws DiskError; then nothing has changed.
+   * Replaces some adjacent segments with a compacted segment whose files are named `.swap`. The files of the old
+   * segments are renamed to mark them as removed. Throws DiskError; then nothing has changed.
    */
   replace(old: readonly Segment[], compacted: Segment, delayMs: number): void {
     const at = this.#list.indexOf(old[0]!);

@@ -1,7 +1,8 @@
 /**
- * The sparse index of a segment from offset to file position, in Kafka's `.index` format: entries of an int32
- * offset relative to the segment's base offset and an int32 position. An entry names the last offset of the batch
- * that begins at its position, so a search for an offset scans forward from the entry at or below it.
+ * The sparse index of a segment from offset to file position, in Kafka's `.index` format. Each entry has two int32
+ * values: an offset relative to the segment's base offset, and a position. The position is the start of a batch, and
+ * the offset is the last offset of that batch. So a search starts at the last entry that does not exceed the wanted
+ * offset, and scans forward.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -101,8 +102,8 @@ export class OffsetIndex {
   }
 
   /**
-   * Decodes an index file for a segment of `segmentBytes`. Null when it is invalid for such a segment: a torn entry,
-   * offsets or positions that do not ascend, or a position past the end.
+   * Decodes an index file for a segment of `segmentBytes`. Returns null if the index is invalid. It is invalid if an
+   * entry is incomplete, if offsets or positions do not ascend, or if a position is past the end of the segment.
    */
   static decode(baseOffset: number, bytes: Uint8Array, segmentBytes: number): OffsetIndex | null {
     if (bytes.length % OFFSET_INDEX_ENTRY_BYTES !== 0) return null;

@@ -1,6 +1,7 @@
 /**
- * A segment: a `.log` file of batches that starts at a base offset, with an offset index and a time index. Only the
- * last (active) segment of a log is written. Its indexes stay in memory and are saved to their files when it is sealed.
+ * A segment is a `.log` file of batches that starts at a base offset. It has an offset index and a time index. Only the
+ * last (active) segment of a log is written. The indexes of the active segment stay in memory, and are saved to their
+ * files when the segment is sealed.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -25,8 +26,8 @@ import { TIME_INDEX_ENTRY_BYTES, TimeIndex } from "./time_index.ts";
 import { TxnIndex } from "./txn_index.ts";
 
 /**
- * The order in which a segment's files are renamed. The `.log` file is last, so that a crash between the renames leaves
- * it with its old name. Missing indexes can be rebuilt.
+ * The order in which a segment's files are renamed. The `.log` file is last, so it keeps its old name if a crash
+ * interrupts the renames. Missing indexes can be rebuilt.
  */
 const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
 /**
@@ -40,7 +41,10 @@ export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX,
  * may have re-read them from the disk.
  */
 const TRUST_MS = 10 * 60_000;
-/** How often a segment that is being read checks whether another process has modified its file. */
+/**
+ * The interval at which a segment checks whether another process has modified its file. The check runs only while the
+ * segment is being read.
+ */
 const REVIEW_INTERVAL_MS = 1000;
 /**
  * The tolerance when a file's modification time is compared with this process's clock, because the two differ in
@@ -62,7 +66,10 @@ export interface IndexedBatch {
   readonly recordsCount: number;
 }
 
-/** A segment's file was requested after the segment was removed from its log; the disk has not failed. */
+/**
+ * The error for a request for a segment's file after the segment was removed from its log. It does not mean that the
+ * disk has failed.
+ */
 class SegmentRemovedError extends DiskError {
   constructor(path: string) {
     super("not-found", path, `open ${path}: the segment was removed`);
@@ -76,21 +83,21 @@ export class Segment implements Poolable {
   /** The approximate creation time of the segment, on the monotonic clock. */
   createdMs: number;
   /**
-   * The largest timestamp of the first batch; the segment's age counts from it. -1 if there is none, -2 if it has not
-   * been read yet.
+   * The largest timestamp of the first batch. The segment's age is measured from this timestamp. The value is -1 if
+   * there is no timestamp, and -2 if it has not been read yet.
    */
   firstTimestamp: Long = NO_TIMESTAMP;
   /** The largest timestamp, -1 when there is none; NaN while it has not been read from the index. */
   maxTimestamp: Long = NO_TIMESTAMP;
   /** True while {@link maxTimestamp} comes from the time index alone, which has no checksum. */
   isTimeUnchecked = false;
-  /** The last offset of the first batch with {@link maxTimestamp}. */
+  /** The last offset of the first batch that has the timestamp {@link maxTimestamp}. */
   maxTimestampOffset: number;
   /** Null while the indexes of a sealed segment are not loaded. */
   indexes: SegmentIndexes | null = null;
   /**
    * The aborted transactions that end in this segment. They always stay in memory, because they cannot be derived from
-   * the batches alone. Null if they must still be rebuilt while the log is opened.
+   * the batches alone. The value is null only while the log is being opened and the list still needs a rebuild.
    */
   abortedTxns: TxnIndex | null = new TxnIndex();
   /** True once nothing is appended any more. */
@@ -102,8 +109,8 @@ export class Segment implements Poolable {
   /** While this count is positive, the indexes are unsaved and must stay in memory. The file may still be closed. */
   indexPins = 0;
   /**
-   * The file position from which the bytes were written by this process and need no verification. Earlier bytes may
-   * have been corrupted on the disk.
+   * This process wrote all bytes at or after this file position, so they need no verification. Earlier bytes may have
+   * been corrupted on the disk.
    */
   writtenFrom: number;
 
@@ -119,8 +126,8 @@ export class Segment implements Poolable {
   #checkedFrom = 0;
   #checkedTo = 0;
   /**
-   * Two times in Unix milliseconds. `#trustedSinceMs`: when this process last wrote the file or began to verify it.
-   * `#reviewedMs`: when it last checked the file's modification time.
+   * Two times in Unix milliseconds. `#trustedSinceMs` is the time at which this process last wrote the file or began to
+   * verify it. `#reviewedMs` is the time at which this process last checked the file's modification time.
    */
   #trustedSinceMs = 0;
   #reviewedMs = 0;
@@ -194,7 +201,8 @@ export class Segment implements Poolable {
       // Ignores a modification time in the future, because it is caused by a file server whose clock is ahead.
       return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
     } catch (error) {
-      // After a disk error, treats the file as modified. If the disk is failing, the verifying read will report that.
+      // After a disk error, treats the file as modified. The next read then verifies the data, and reports the error if
+      // the disk is failing.
       if (!(error instanceof DiskError)) throw error;
       return true;
     }
@@ -322,7 +330,8 @@ export class Segment implements Poolable {
     const offsets = OffsetIndex.decode(this.baseOffset, offsetBytes, this.sizeBytes);
     const times = TimeIndex.decode(this.baseOffset, timeBytes);
     if (offsets === null || times === null) return false;
-    // Distrusts an empty time index, and has it rebuilt once. It is correct only if no record has a timestamp.
+    // Rebuilds an empty time index once, instead of trusting it. An empty time index is correct only if no record has a
+    // timestamp.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
     this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });
@@ -371,8 +380,8 @@ export class Segment implements Poolable {
   }
 
   /**
-   * Loads the aborted transactions from their file, or sets them to null if the file is invalid. An empty file may have
-   * lost its content in a power cut. Throws DiskError.
+   * Loads the aborted transactions from their file. Sets them to null if the file is invalid. An empty file counts as
+   * invalid, because it may have lost its content in a power cut. Throws DiskError.
    */
   loadAbortedTxns(): void {
     const bytes = readIfPresent(this.#disk, this.path(TXN_INDEX_SUFFIX));
@@ -477,8 +486,8 @@ export class Segment implements Poolable {
 }
 
 /**
- * True when a disk operation failed because retention or compaction has meanwhile removed the file's segment from the
- * log. The log itself is fine, and the caller may retry.
+ * Returns true if a disk operation failed only because its segment was removed meanwhile by retention or compaction.
+ * The log itself is fine, and the caller may retry.
  */
 export function isAboutRemoved(error: DiskError): boolean {
   return error instanceof SegmentRemovedError || error.path.endsWith(DELETED_SUFFIX);

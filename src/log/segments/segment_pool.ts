@@ -16,7 +16,7 @@ export interface Poolable {
   used: boolean;
   /** While positive, an operation is in progress and no file may be closed. */
   pins: number;
-  /** Closes the file and, where that loses nothing, drops the indexes. */
+  /** Closes the file. Also drops the indexes if no data is lost that way. */
   giveUp(): void;
 }
 
@@ -29,14 +29,17 @@ export class SegmentPool {
   /** The buffer pool for reads of segment files. */
   readonly readBuffers = new ReadBuffers();
   /**
-   * The limit of concurrent flushes, and also of concurrent reads. They are limited because their files cannot be
-   * closed while they run.
+   * The maximum number of concurrent flushes. The same limit applies to concurrent reads. The limit is needed because a
+   * file cannot be closed while a flush or read uses it.
    */
   readonly maxAtOnce: number;
   readonly flushes: LimitedRuns;
   readonly reads: LimitedRuns;
   readonly #limits: SegmentPoolLimits;
-  /** The segments that hold resources, with their index bytes, ordered by when the eviction sweep last visited them. */
+  /**
+   * The segments that hold resources, each with the size of its indexes in bytes. They are in the order in which the
+   * eviction sweep last visited them.
+   */
   readonly #holders = new Map<Poolable, number>();
   #indexBytes = 0;
 

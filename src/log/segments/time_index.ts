@@ -1,7 +1,7 @@
 /**
- * The sparse index of a segment from timestamp to offset, in Kafka's `.timeindex` format (KIP-33): entries of an
- * int64 timestamp in milliseconds and an int32 offset relative to the segment's base offset. An entry says that
- * no record up to and including its offset has a larger timestamp.
+ * The sparse index of a segment from timestamp to offset, in Kafka's `.timeindex` format (KIP-33). Each entry has an
+ * int64 timestamp in milliseconds, and an int32 offset relative to the segment's base offset. The entry's timestamp is
+ * an upper bound for all records up to and including the entry's offset.
  */
 
 import { assert } from "../../core/assert.ts";

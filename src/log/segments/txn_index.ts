@@ -1,7 +1,7 @@
 /**
- * The aborted transactions that end in a segment, in Kafka's `.txnindex` format (KIP-98): entries of an int16 version
- * and four int64 (AbortedTxn). read_committed consumers need this list, because they also receive aborted records. Most
- * segments have no aborted transactions, and so no such file.
+ * The aborted transactions that end in a segment, in Kafka's `.txnindex` format (KIP-98). Each entry (AbortedTxn) has
+ * an int16 version and four int64 values. Consumers with read_committed need this list, because fetch responses also
+ * contain aborted records. Most segments have no aborted transactions, and therefore have no such file.
  */
 
 import { assert } from "../../core/assert.ts";

@@ -140,8 +140,8 @@ function partitionFromRecord(record: PartitionRecord): PartitionImage {
 }
 
 /**
- * Applies a change record to a partition. Null fields leave the old value. A record that names a leader starts a new
- * leader epoch, even if the leader is the same.
+ * Applies a change record to a partition. A null field keeps its old value. If the record sets a leader, a new leader
+ * epoch starts, even if the leader is the same.
  */
 export function changePartition(before: PartitionImage, record: PartitionChangeRecord): PartitionImage {
   const replicas = (record.replicas ?? before.replicas) as readonly NodeId[];

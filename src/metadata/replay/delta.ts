@@ -1,7 +1,7 @@
 /**
- * Applies records to an image. The delta collects the changes of a batch, copies each changed part once, and returns
- * the next image and the difference. A record that contradicts the image means that the log and this program
- * disagree: the delta throws then, because continuing would spread wrong metadata.
+ * Applies records to an image. The delta collects the changes of a batch, and copies each changed part once. It returns
+ * the next image and the difference. If a record contradicts the image, the log and this program disagree. The delta
+ * then throws, because continuing would spread wrong metadata.
  */
 
 import { assert, unreachable } from "../../core/assert.ts";

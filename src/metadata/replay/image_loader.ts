@@ -1,6 +1,6 @@
 /**
- * Turns committed batches of records into images. Records between BeginTransaction and EndTransaction become visible
- * together or not at all, however many batches they take (KIP-868).
+ * Turns committed batches of records into images. The records between BeginTransaction and EndTransaction become
+ * visible together or not at all, even if they span several batches (KIP-868).
  */
 
 import { assert } from "../../core/assert.ts";

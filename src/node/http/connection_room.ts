@@ -1,6 +1,6 @@
 /**
- * Keeps HTTP connections from using up the file descriptors that logs and Kafka clients need. When most descriptors are
- * in use, idle connections are closed at once, and other connections after their next response.
+ * Prevents HTTP connections from using up the file descriptors that logs and Kafka clients need. When most descriptors
+ * are in use, idle connections are closed at once. Other connections are closed after their next response.
  */
 
 import type { Disk } from "../../platform/disk.ts";
@@ -8,8 +8,8 @@ import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
 import { isCrowded } from "../open_files.ts";
 
 /**
- * The number of requests between two checks of the open files, as a fraction of the open-file limit. Each request may
- * have opened a new connection.
+ * Sets how often the open files are counted, because each request may have opened a new connection. The number of
+ * requests between two counts is this fraction of the open-file limit.
  */
 const SHARE_PER_LOOK = 1 / 16;
 

@@ -66,7 +66,7 @@ export class NodeHealth implements HealthSource {
   }
 
   /**
-   * Returns a sentence that names the voters that have stopped fetching from the leader, or "" if there are none. Only
+   * Returns a sentence that lists the voters that have stopped fetching from the leader, or "" if there are none. Only
    * the leader has this information.
    */
   #silentVoters(): string {
@@ -125,9 +125,9 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
 }
 
 /**
- * Checks that no log still needs recovery after an unclean shutdown. In a cluster this is required for readiness, so
- * that a rolling restart waits for this broker. A single broker is ready at once, and serves each partition as soon as
- * it is recovered.
+ * Checks that no log still needs recovery after an unclean shutdown. In a cluster, the broker is ready only when this
+ * check passes, so that a rolling restart waits for this broker. A single broker is ready at once, and serves each
+ * partition as soon as that partition is recovered.
  */
 function logs({ broker }: ShownBroker): HealthCheck {
   const unchecked = broker.metrics.directories().reduce((sum, disk) => sum + disk.uncheckedLogs, 0);

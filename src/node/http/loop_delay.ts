@@ -37,7 +37,7 @@ export class LoopDelay {
     return maxMs;
   }
 
-  /** Returns the longest recent time for which each kind of work blocked the event loop, in milliseconds. */
+  /** For each kind of work, returns the longest time that it has recently blocked the event loop, in milliseconds. */
   longestTurns(): ReadonlyMap<string, number> {
     const { clock, timers } = this.#parts;
     return timers.turns?.longest(clock.monotonicMs()) ?? new Map();

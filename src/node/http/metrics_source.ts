@@ -36,7 +36,10 @@ export class NodeMetrics implements MetricsSource {
   #leader = { id: -1, epoch: -1 };
   #elections = 0;
   #uncleanElections = 0;
-  /** The time since which committed metadata has been waiting to be applied; null if all of it is applied. */
+  /**
+   * The time at which the applied metadata fell behind the committed metadata; null if all committed metadata is
+   * applied.
+   */
   #behindSinceMs: number | null = null;
 
   constructor(

@@ -12,7 +12,10 @@ import type { Address } from "../../platform/network/network.ts";
 
 export interface Neighbours {
   readonly key: string;
-  /** The HTTP addresses of the other brokers, by node id. Only the first broker has them; null on the others. */
+  /**
+   * The HTTP addresses of the other brokers, by node id. Only the first broker has this map; on the other brokers it is
+   * null.
+   */
   readonly addresses: ReadonlyMap<number, Address> | null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The HTTP server of a node. It listens from the very beginning of startup, so that an unavailable address is reported
- * at once and probes get responses while logs are being checked. The routes are loaded on the first request.
+ * The HTTP server of a node. It listens from the very beginning of startup. So an unavailable address is reported at
+ * once, and probes get responses while logs are being checked. The routes are loaded on the first request.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -34,9 +34,9 @@ import { RemoteEnds } from "./remote_ends.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
 /**
- * The maximum number of requests that start in one iteration of the event loop; together they take a millisecond or
- * two. Without a limit, HTTP could starve all other work: the runtime keeps accepting pending connections, and fast
- * clients reconnect within the same iteration.
+ * The maximum number of requests that start in one iteration of the event loop. That many requests take a millisecond
+ * or two. Without a limit, HTTP could starve all other work, because the runtime keeps accepting pending connections
+ * and fast clients reconnect within the same iteration.
  */
 const REQUESTS_PER_TURN = 8;
 /** How long open responses may take when the node stops, in milliseconds. */
@@ -87,8 +87,8 @@ export class NodeHttp {
   }
 
   /**
-   * Binds the addresses in `http.listen` and `schema.registry.listeners`; null when there is none or the platform has
-   * no HTTP. Throws `UsageError` and `NetworkError`.
+   * Binds the addresses in `http.listen` and `schema.registry.listeners`. Returns null if no address is configured, or
+   * if the platform does not support HTTP. Throws `UsageError` and `NetworkError`.
    */
   static async bind(context: NodeContext): Promise<NodeHttp | null> {
     const { platform, logger, options: { config } } = context;
@@ -241,7 +241,7 @@ export class NodeHttp {
   }
 }
 
-/** The HTTP context without the live snapshot and the history, which sample the node periodically. */
+/** The HTTP context without the two parts that sample the node periodically: the live snapshot and the history. */
 type NodePart = Omit<HttpContext, "live" | "past">;
 
 async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {

@@ -1,6 +1,6 @@
 /**
- * Fetches the end offsets that are needed to compute consumer lag, for partitions without a replica on this broker. The
- * offsets are requested from the leaders only while somebody views the lag.
+ * Fetches end offsets for the computation of consumer lag. This is needed for partitions that have no replica on this
+ * broker. The offsets are requested from the leaders only while somebody views the lag.
  */
 
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";

@@ -1,7 +1,7 @@
 /**
  * The listeners for clients and other brokers. They follow config changes while the broker runs (KIP-226): listeners
  * are opened, moved or closed, and the registration is updated. The inter-broker listener and the controller listeners
- * never change while the broker runs, because a mistake there could not be corrected.
+ * never change while the broker runs, because a wrong change to these listeners could not be corrected.
  */
 
 import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
@@ -27,7 +27,10 @@ const SETTINGS: readonly BrokerConfigName[] = [
   "advertised.listeners",
   "listener.security.protocol.map",
 ];
-/** How often and with which pause binding is retried. A port that was just released may not be free yet. */
+/**
+ * The number of attempts to bind a port, and the pause between attempts. A port that was just released may not be free
+ * yet.
+ */
 const ATTEMPTS = 20;
 const PAUSE_MS = 50;
 
@@ -35,7 +38,7 @@ export class ClientListeners {
   readonly server: Server;
   /** The current addresses by listener name. */
   readonly addresses = new Map<string, Address>();
-  /** The advertised addresses of listeners that have one. */
+  /** The advertised address of each listener. Listeners without one are omitted. */
   readonly advertised = new Map<string, Address>();
   readonly incarnationId: Uuid;
   readonly rack: string | null;
@@ -75,7 +78,7 @@ export class ClientListeners {
     return [...this.#open.values()];
   }
 
-  /** Where clients and other brokers reach this one. */
+  /** The endpoints at which clients and other brokers reach this broker. */
   get endpoints(): readonly EndpointImage[] {
     const { hostName } = this.#context;
     return this.listeners.map((one) => endpointOf(one, this.addresses.get(one.name)!, hostName));
@@ -169,8 +172,8 @@ export class ClientListeners {
     }
     const others = [...wanted.values()].filter((one) => !isSame(this.#open.get(one.name), one));
     const moved = others.filter((one) => !isAtSamePlace(this.#open.get(one.name), one));
-    // Unbinds all moving listeners first, because another listener may need their port. Their existing connections stay
-    // open.
+    // First unbinds all listeners that change their address, because another listener may need the old port. Existing
+    // connections stay open.
     for (const { name } of moved) if (this.#open.has(name)) this.server.unbind(name, { ends: false });
     for (const listener of others) {
       if (this.#isStopped) break;
@@ -224,8 +227,8 @@ export class ClientListeners {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
     this.#open.set(name, listener);
-    // A TLS listener always advertises a fixed name, not the IP address that a client connected to, because clients
-    // verify the certificate against that name.
+    // A TLS listener always advertises a fixed name, because clients verify the certificate against the advertised
+    // name. It never advertises the IP address that a client connected to.
     if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
     else this.advertised.delete(name);
   }

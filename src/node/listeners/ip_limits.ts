@@ -1,4 +1,4 @@
-/** How many connections single hosts may have (`max.connections.per.ip.overrides`). */
+/** The connection limits of individual hosts (`max.connections.per.ip.overrides`). */
 
 import { parseList } from "../../config/values.ts";
 import type { Logger } from "../../core/logger.ts";

@@ -1,6 +1,6 @@
 /**
- * The listeners of a node: the configured ones, in Kafka's syntax (`NAME://host:port`), and the controller listener,
- * which every controller has even if it is not configured.
+ * The listeners of a node. The configured listeners use Kafka's syntax (`NAME://host:port`). Every controller also has
+ * a controller listener, even if none is configured.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -17,7 +17,7 @@ import type { Server } from "../../server/server.ts";
 export interface ConfiguredListener {
   readonly name: string;
   readonly address: Address;
-  /** The advertised address; null when clients get the address that they connected to. */
+  /** The advertised address. If it is null, each client is told the address that it connected to. */
   readonly advertised: Address | null;
   readonly protocol: SecurityProtocol;
 }
@@ -40,7 +40,7 @@ function parseListener(
   return { name: match[1]!.toUpperCase(), address: { host: host === "" ? "0.0.0.0" : host, port } };
 }
 
-/** The listeners of a role: those of the controller are named by `controller.listener.names`. */
+/** Returns the configured listeners of a role. The controller's listeners are those in `controller.listener.names`. */
 export function configuredListeners(
   config: BrokerConfig,
   role: "broker" | "controller",
@@ -117,7 +117,7 @@ export function controllerAddresses(
   return [endpointOf(controllerListener(config, bound.port), bound, hostName), ...listed];
 }
 
-/** Binds the controller's listener. If its port was chosen automatically and is now in use, it picks another one. */
+/** Binds the controller's listener. If the port was chosen automatically and is now taken, another port is chosen. */
 export function bindController(
   server: Server,
   listener: ConfiguredListener & { readonly isChosen: boolean },

@@ -17,7 +17,10 @@ import type { NameCertificate } from "../../server/access/handshake.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import type { NodeOptions } from "../node_context.ts";
 
-/** The pseudo listener name of HTTP. With it, HTTP can have its own `ssl.*` configs, like a listener. */
+/**
+ * A listener name that stands for the HTTP server. It lets the HTTP server have its own `ssl.*` configs, like a real
+ * listener.
+ */
 const HTTP = "HTTP";
 
 export class NodeTls {
@@ -145,7 +148,7 @@ export class NodeTls {
     for (const one of this.#kept.values()) one.close();
   }
 
-  /** The listeners with TLS that a node with this config opens or connects to. */
+  /** Returns the names of the TLS listeners that the node opens or connects to, according to `config`. */
   #securedNames(config: BrokerConfig): Set<string> {
     const opened = config.get("listeners").map((text) => text.trim().replace(/:\/\/.*$/, "").toUpperCase());
     const all = [...opened, interBrokerListener(config), this.#controllerListener()];

@@ -1,4 +1,7 @@
-/** Warns about listeners that other machines reach without TLS, where traffic can be read and changed. */
+/**
+ * Warns about listeners without TLS that other machines can reach. Their traffic can be read and changed on the
+ * network.
+ */
 
 import type { Logger } from "../../core/logger.ts";
 import { isLoopback } from "../../platform/network/address.ts";

@@ -1,6 +1,6 @@
 /**
  * The cluster's users, from the metadata log. Their SCRAM credentials are used to verify all password logins: SCRAM,
- * HTTP, and also PLAIN unless it has its own user list.
+ * HTTP and PLAIN. The exception is a PLAIN mechanism that is configured with its own user list.
  */
 
 import { createHmac } from "node:crypto";
@@ -69,9 +69,9 @@ export class Accounts {
   }
 
   /**
-   * Returns the account with which nodes log in to controllers. It also accepts the password from this node's own
-   * configs, to avoid a deadlock: controllers learn the current users only from a leader, but can elect one only after
-   * logging in to each other.
+   * Returns the account with which nodes log in to controllers. The account also accepts the password from this node's
+   * own configs, to avoid a deadlock. Controllers learn the current users only from a leader. But they can elect a
+   * leader only after they have logged in to each other.
    */
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
     const account = this.find(mechanism, user);

@@ -24,7 +24,10 @@ const DEFAULT_MECHANISMS: readonly SaslMechanism[] = ["SCRAM-SHA-256", "SCRAM-SH
 /** The services that verify credentials. */
 export interface LoginTools {
   readonly accounts: Accounts;
-  /** The credentials of other nodes; null or omitted if they have none, or use certificates. */
+  /**
+   * The credentials with which other nodes log in. Null or omitted if those nodes have no credentials, or if they use
+   * certificates.
+   */
   readonly peer?: PasswordLogin | null;
   readonly platform: Platform;
   readonly logger: Logger;
@@ -95,8 +98,8 @@ class CurrentLogin implements ListenerLogin {
     const [settings, before] = [this.#settings(), this.#made];
     if (settings.every((one, index) => one === before[index])) return this.#current;
     this.#made = settings;
-    // Keeps the current login if no SASL config has changed, because a new login would fetch the identity provider's
-    // keys again.
+    // Keeps the current login object if no SASL config has changed. A new one would fetch the identity provider's keys
+    // again.
     if (settings.every((one, index) => saslIn(one) === saslIn(before[index]!))) return this.#current;
     try {
       this.#current = this.#make();
@@ -119,7 +122,7 @@ class ConfiguredLogin implements ListenerLogin {
   readonly #config: BrokerConfig;
   readonly #listener: string;
   readonly #tools: LoginTools;
-  /** The users that may log in with PLAIN; null for the cluster's users. */
+  /** The users that may log in with PLAIN. If it is null, the cluster's users may log in. */
   readonly #plainUsers: JaasEntry | null;
   readonly #checkToken: CheckToken | null;
 

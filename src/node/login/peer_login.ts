@@ -1,6 +1,4 @@
-/**
- * The credentials with which a node logs in to other nodes, from the JAAS config of the listener that it connects to.
- */
+/** The credentials with which a node logs in to other nodes. They come from the JAAS config for the target listener. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { listenerSetting } from "../../config/listeners/listener_settings.ts";
@@ -30,7 +28,10 @@ export function nodeLogins(config: BrokerConfig, platform: Platform): NodeLogins
   };
 }
 
-/** The inter-broker listener. It is selected by name, otherwise by protocol; the default is the first listener. */
+/**
+ * Returns the inter-broker listener. The configs can select it by name or, with lower priority, by protocol. The
+ * default is the first listener.
+ */
 export function interBrokerListener(config: BrokerConfig): string {
   const named = config.get("inter.broker.listener.name");
   if (named !== null) return named.toUpperCase();
@@ -41,8 +42,8 @@ export function interBrokerListener(config: BrokerConfig): string {
 }
 
 /**
- * Returns a login as the first of the cluster's initial users that has a password. Returns null if there is none, or if
- * `cluster.first.users.file` no longer exists.
+ * Returns a login for one of the cluster's initial users: the first user that has a password. Returns null if there is
+ * no such user, or if `cluster.first.users.file` no longer exists.
  */
 function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin | null {
   const file = config.get("cluster.first.users.file");

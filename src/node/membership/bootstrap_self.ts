@@ -1,6 +1,6 @@
 /**
- * Removes this node from `controller.quorum.bootstrap.servers`, where Kafka's sample configs list it. If no other
- * controller remains, the node creates its own cluster, as after `kafka-storage format --standalone`.
+ * Removes this node from `controller.quorum.bootstrap.servers`. Kafka's sample configs include the node itself in that
+ * list. If no other controller remains, the node creates its own cluster, as after `kafka-storage format --standalone`.
  */
 
 import { BrokerConfig } from "../../config/broker_config.ts";

@@ -1,6 +1,6 @@
 /**
- * Finds the cluster again when all known controllers are gone. They may have been replaced since this node last ran.
- * Any known node can report the current controllers.
+ * Finds the cluster again when all known controllers are gone. The controllers may have been replaced since this node
+ * last ran. Any known node can report the current controllers.
  */
 
 import { peerEndpoint } from "../../metadata/machines.ts";

@@ -1,6 +1,6 @@
 /**
- * Finds the cluster of a new node: any live node returns the cluster id, the brokers and the voters of the quorum
- * (DescribeCluster, DescribeQuorum), so nobody has to type an id.
+ * Finds the cluster of a new node, so that nobody has to type a cluster id. Any live node can return the cluster id,
+ * the brokers and the voters of the quorum (DescribeCluster, DescribeQuorum).
  */
 
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";

@@ -1,6 +1,6 @@
 /**
- * Warns when a node has had no quorum leader for a long time, and searches for one, because the node cannot serve
- * without it.
+ * Warns when a node has known no quorum leader for a long time, and searches for the leader. The node cannot serve
+ * requests without a leader.
  */
 
 import type { PeerTransport } from "../../quorum/peers/peer_transport.ts";

@@ -25,13 +25,16 @@ import type { Uuid } from "../../core/ids.ts";
 export interface Membership {
   /** The `meta.properties` of the data directory; null on the first start. */
   readonly existing: MetaProperties | null;
-  /** The cluster that the node joins on its first start; null if it creates a cluster, or has started before. */
+  /**
+   * The cluster that the node joins on its first start. Null if the node creates a cluster, or if this is not its first
+   * start.
+   */
   readonly joining: ClusterFacts | null;
   readonly roles: readonly string[];
   readonly notes: NodeNotes;
   /** Whether the node is new or was started with `--join`. Such a node may join even if it was removed earlier. */
   readonly joins: boolean;
-  /** Where to look for the controllers while none is known from the metadata log. */
+  /** The addresses at which to look for controllers, until the metadata log provides a controller. */
   readonly controllers: readonly Address[];
 }
 
@@ -53,8 +56,8 @@ export async function findMembership(
 ): Promise<Membership> {
   const existing = readMetaProperties(search, directory);
   const written = readNotes(search.disk, directory);
-  // Ignores the saved controllers if there is no `meta.properties`, because the first start then failed before the node
-  // joined.
+  // Ignores the saved controllers if there is no `meta.properties`. A missing file means that the first start failed
+  // before the node joined.
   const notes = existing === null ? { ...written, controllers: [] } : written;
   const setting = memberSetting(config, existing);
   const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
@@ -82,8 +85,8 @@ export async function findMembership(
 }
 
 /**
- * Returns the name of the config that lists the nodes to contact. It is `controller.quorum.bootstrap.servers` if the
- * cluster id must be learned from those controllers, and `cluster.join` otherwise.
+ * Returns the name of the config that lists the nodes to contact. If the node must learn the cluster id from the
+ * bootstrap controllers, the config is `controller.quorum.bootstrap.servers`. Otherwise it is `cluster.join`.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   const isToldApart = existing !== null || config.get("cluster.id") !== null ||
@@ -92,8 +95,8 @@ function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
 }
 
 /**
- * Contacts `members` to find the cluster. A first start waits for a response and fails without one. A later start tries
- * once and then returns null, because it can use its metadata log.
+ * Contacts `members` to find the cluster. On its first start, a node waits for a response and fails if none arrives. On
+ * later starts, the node tries only once and returns null on failure, because it can use its metadata log.
  */
 async function lookFor(
   members: readonly Address[],
@@ -111,8 +114,8 @@ async function lookFor(
 }
 
 /**
- * The configured roles. By default a node is both broker and controller. It is only a broker if the configured voters
- * are other nodes, or if the cluster has enough voters.
+ * Returns the configured roles. By default a node is both broker and controller. The node is only a broker if voters
+ * are configured and it is not one of them, or if the cluster has enough voters.
  */
 function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
   const roles = config.get("process.roles");
@@ -124,8 +127,8 @@ function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly s
 }
 
 /**
- * The id of this node: the configured or stored one, otherwise one above the highest id in use. A new broker claims the
- * id by registering, so that two nodes that join at the same time get different ids.
+ * Returns the id of this node. If no id is configured or stored, uses the highest id in use plus one. A new broker
+ * claims its id by registering. So two nodes that join at the same time get different ids.
  */
 export async function nodeIdOf(
   config: BrokerConfig,
@@ -198,7 +201,10 @@ async function tryId(
   }
 }
 
-/** Whether this node joined its cluster, on this start or an earlier one, rather than created it. */
+/**
+ * Returns true if this node joined an existing cluster, on this start or an earlier one. Returns false if the node
+ * created its cluster.
+ */
 function hasJoined({ joining, notes }: Membership): boolean {
   return joining !== null || notes.controllers.length > 0;
 }

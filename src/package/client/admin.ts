@@ -11,7 +11,10 @@ import { UsageError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { checkOptions, orAborted, SIGNAL } from "./calls.ts";
 
-/** The Kafka error code for each kind of failure that an admin operation detects itself, without a broker's error. */
+/**
+ * The Kafka error codes for failures that an admin operation detects itself. In these cases no broker has returned an
+ * error code.
+ */
 const CODES = {
   invalid: ErrorCode.INVALID_REQUEST,
   forbidden: ErrorCode.POLICY_VIOLATION,
@@ -20,8 +23,8 @@ const CODES = {
 } as const;
 
 /**
- * Creates the `admin` object. Each operation runs inside `call`, which rejects it on a closed client and converts
- * errors.
+ * Creates the `admin` object. Each operation runs inside `call`. That function converts errors, and rejects the
+ * operation if the client is closed.
  */
 export function adminOf(cluster: Cluster, call: (run: () => Promise<unknown>) => Promise<unknown>): Admin {
   const method = (name: string) => (input: unknown = {}, options: CallOptions = {}) =>

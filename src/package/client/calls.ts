@@ -1,4 +1,7 @@
-/** The common parts of public calls: checks of arguments, `AbortSignal`, and the errors that programs see. */
+/**
+ * The code that all public calls share: argument checks, `AbortSignal` handling, and the errors that calling programs
+ * see.
+ */
 
 import type { Sent, Signal } from "./index.d.cts";
 import { BrokerError, NotServedError, UnreachableError } from "../../client/errors.ts";
@@ -49,7 +52,10 @@ export function checkOptions(call: string, options: object, rules: Readonly<Reco
   }
 }
 
-/** Calls `listener` when the signal is aborted, at once if it already is. Returns a function that stops listening. */
+/**
+ * Calls `listener` when the signal is aborted. If the signal is already aborted, calls `listener` at once. Returns a
+ * function that stops listening.
+ */
 export function onAbort(signal: Signal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener();
   else signal?.addEventListener("abort", listener);
@@ -87,7 +93,9 @@ export function throwPublic(error: unknown): never {
   throw code === null ? error : new KafkaError(code, error);
 }
 
-/** Builds the error for a `send` of several records in which some failed. `cause` is the first failure. */
+/**
+ * Builds the error for a `send` of several records when some of the records have failed. `cause` is the first failure.
+ */
 export function partlySent(cause: Error, sent: readonly (Sent | null)[]): Error {
   const error = new KafkaError(codeOf(cause) ?? ErrorCode.UNKNOWN_SERVER_ERROR, cause);
   const failed = sent.filter((one) => one === null).length;

@@ -1,4 +1,4 @@
-/** The client of `sluice/client`. index.d.cts declares and documents everything that programs see of it. */
+/** The client of `sluice/client`. Its public API is declared and documented in index.d.cts. */
 
 import type { Client, ConnectOptions, Job, Worker, WorkOptions } from "./index.d.cts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
@@ -89,8 +89,8 @@ function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOption
       return throwPublic(error);
     }
   };
-  // Runs an asynchronous call, and rejects it only once the client is fully closed. A worker's last jobs may still send
-  // while the client is closing.
+  // Runs an asynchronous call. Calls are still allowed while the client is closing, because a worker's last jobs may
+  // still send records. They are rejected once the client is fully closed.
   const later = async <T>(run: () => Promise<T>): Promise<T> => await now(run, isClosed).catch(throwPublic);
 
   async function closeAll(): Promise<void> {
@@ -172,8 +172,8 @@ interface JobRunner<V, K> {
 }
 
 /**
- * Decodes one record, runs the handler, and returns the outcome. If the schema registry fails, rejects instead of
- * failing the job; otherwise every job would use up its delivery attempts.
+ * Decodes one record, runs the handler, and returns the outcome. If the schema registry fails, the promise rejects and
+ * the job does not count as failed. Otherwise a registry failure would use up the delivery attempts of every job.
  */
 async function runJob<V, K>(
   delivery: Delivery,

@@ -43,8 +43,8 @@ const OPTIONS: Readonly<Record<keyof ConsumeOptions, Rule>> = {
   signal: SIGNAL,
 };
 /**
- * How often the consumer commits and handles rebalances while a slow `for await` loop processes the records of one
- * fetch.
+ * How often the consumer commits and handles rebalances in the middle of a fetch's records. This matters when the `for
+ * await` loop is slow.
  */
 const KEEP_UP_MS = 250;
 
@@ -93,8 +93,8 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
     const { clock } = this.#cluster.options;
     const { signal } = this.#options;
     let isInBody = false;
-    // On abort, closes the consumer at once only if the loop body is not running. Otherwise the body finishes its
-    // record first, so that the last commit includes that record.
+    // On abort, closes the consumer at once if the loop body is not running. A running body first finishes its record,
+    // so that the last commit includes that record.
     const stopListening = onAbort(signal, () => void (isInBody || this.close()));
     try {
       const reader = await this.#open();

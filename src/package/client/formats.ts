@@ -39,8 +39,8 @@ function utf8Of(bytes: Uint8Array): string | null {
 }
 
 /**
- * Decodes a value as JSON if possible, otherwise as text, otherwise as bytes. A bare integer that is too large for a
- * number stays text. Inside a JSON object or array it becomes a bigint.
+ * Decodes a value as JSON if possible, otherwise as text, otherwise as bytes. If the whole value is an integer that is
+ * too large for a JavaScript number, it stays text. Such an integer inside a JSON object or array becomes a bigint.
  */
 function guessedValue(bytes: Uint8Array): unknown {
   const text = utf8Of(bytes);
@@ -89,8 +89,8 @@ export class ClientFormats {
     if (typeof serde[use] !== "function") {
       throw new UsageError(`the format of the ${part} is missing the function ${use}()`);
     }
-    // Returns the serde unchanged unless it is the built-in schema serde. Checking `schema` is not enough, because a
-    // user's serde may have that field too.
+    // Returns every serde unchanged, except the built-in schema serde. The field `schema` alone does not identify that
+    // serde, because a user's serde may have this field too.
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema]);
     const known = this.#withSchemas.get(name) ??

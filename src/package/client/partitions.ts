@@ -6,8 +6,8 @@ import { within } from "../../platform/time/within.ts";
 
 const MAX_AGE_MS = 10_000;
 /**
- * How long a send waits for a metadata refresh. This bounds the delay that an unresponsive broker causes for records to
- * other brokers.
+ * How long a send waits for a metadata refresh. Without this limit, one unresponsive broker would also delay the
+ * records for other brokers.
  */
 const LOOKUP_WAIT_MS = 2_000;
 
@@ -21,8 +21,8 @@ export class PartitionCounts {
   }
 
   /**
-   * Refreshes the topic's metadata if it is old or lacks `partition`. Returns undefined if no refresh is needed. Never
-   * rejects.
+   * Refreshes the topic's metadata if the metadata is old or does not include `partition`. Returns undefined if no
+   * refresh is needed. Never rejects.
    */
   refresh(topic: string, partition: number): Promise<unknown> | undefined {
     const { clock, timers, logger } = this.#cluster.options;

@@ -6,12 +6,12 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 /**
- * For the currently running job: the worker and client whose `close` would wait for it. The set is emptied when the job
- * ends.
+ * Holds the worker and the client that own the currently running job. Their `close` methods would wait for this job.
+ * The set is emptied when the job ends.
  */
 const owners = new AsyncLocalStorage<Set<object>>();
 
-/** Runs a job, and records that the objects in `waiting` wait for it when they close. */
+/** Runs a job. `waiting` lists the objects whose `close` methods wait for this job. */
 export async function runAsJobOf<T>(waiting: readonly object[], run: () => Promise<T>): Promise<T> {
   const own = new Set(waiting);
   try {

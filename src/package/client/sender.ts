@@ -29,8 +29,8 @@ import type { ClientFormats } from "./formats.ts";
 import type { PartitionCounts } from "./partitions.ts";
 
 /**
- * The producer options. Records sent in the same iteration of the event loop share a batch. The size limit is high, so
- * that the brokers' limit decides.
+ * The producer options. Records that are sent in the same iteration of the event loop share a batch. The size limit is
+ * set high, so that only the brokers' limit has an effect.
  */
 export const PRODUCER_OPTIONS = {
   isShared: true,
@@ -129,7 +129,7 @@ export class RecordSender {
   }
 
   /**
-   * Passes the records from index `from` on to the producer. Returns a promise if the producer must first wait for
+   * Passes the records to the producer, starting at index `from`. Returns a promise if the producer must first wait for
    * metadata or buffer space.
    */
   #pass(

@@ -83,8 +83,8 @@ export class Transactions {
   }
 
   /**
-   * Begins a transaction. Calling the returned `end` makes further calls on the transaction fail. It resolves with the
-   * results of all earlier calls, even those that nobody awaited.
+   * Begins a transaction, and returns it with a function `end`. After `end` is called, all further calls on the
+   * transaction fail. `end` resolves with the results of all earlier calls, including calls that nobody awaited.
    */
   #begin(id: string, producer: TransactionalProducer) {
     producer.begin();

@@ -19,8 +19,8 @@ export const awsProviders: AwsProviders = {
 
   async ofProfile(profile, files, { tokenService, container, instanceEndpoint }) {
     const { fromIni } = await import("@aws-sdk/credential-provider-ini");
-    // Sets the endpoints through environment variables. An endpoint in `clientConfig` would also receive the single
-    // sign-on requests.
+    // Sets the endpoints through environment variables. If an endpoint were set in `clientConfig`, the single sign-on
+    // requests would go to that endpoint too.
     setVariable("AWS_ENDPOINT_URL_STS", tokenService.endpoint);
     setVariable("AWS_EC2_METADATA_SERVICE_ENDPOINT", instanceEndpoint);
     return await fromIni({
@@ -82,8 +82,8 @@ function setVariable(name: string, value: string | null): void {
 }
 
 /**
- * Returns a request handler based on `fetch`. Unlike the providers' default handler, it honours HTTPS_PROXY, as the
- * requests to the bucket do.
+ * Returns a request handler based on `fetch`. This handler honours HTTPS_PROXY, just like the requests to the bucket.
+ * The providers' default handler does not.
  */
 async function requestHandler() {
   const { FetchHttpHandler } = await import("@smithy/fetch-http-handler");

@@ -8,8 +8,8 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 
 /**
- * Returns the path of the `sluice` command's entry module. Returns null if this code is a bundle that was itself
- * started as that command.
+ * Returns the path of the `sluice` command's entry module. Returns null if the running program is already the bundled
+ * `sluice` command.
  */
 export function programEntry(): string | null {
   const ofPackage = (globalThis as Record<symbol, string | undefined>)[Symbol.for("sluice.command")];

@@ -1,7 +1,7 @@
 /**
  * Databases in SQLite. SQLite has checksums only for its write-ahead log, so a separate `.seal` file holds the checksum
- * of the main file. The main file changes only in a WAL checkpoint, and is verified before each checkpoint and on
- * opening. A crash during a checkpoint invalidates the checksum, and the caller then rebuilds the database.
+ * of the main file. The main file changes only in a WAL checkpoint. It is verified before each checkpoint, and when the
+ * database is opened. A crash during a checkpoint invalidates the checksum, and the caller then rebuilds the database.
  */
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -14,7 +14,10 @@ import { messageOf } from "../../core/errors.ts";
 import { type Database, DatabaseError, type OpenDatabase, type Table } from "../database.ts";
 
 const PAGE_CACHE_KIB = 2_048;
-/** A WAL checkpoint runs when the write-ahead log exceeds both this size and a quarter of the main file. */
+/**
+ * A WAL checkpoint runs when the write-ahead log is larger than this size, and also larger than a quarter of the main
+ * file.
+ */
 const FOLD_BYTES = 16_777_216;
 const READ_BYTES = 1_048_576;
 const CHECKSUM_BYTES = 4;
@@ -128,8 +131,8 @@ class SqliteDatabase implements Database {
     await this.#folding;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
     if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
-      // Begins the next transaction before the asynchronous checkpoint. The cache may spill to disk meanwhile, and
-      // those writes must not be committed on their own.
+      // Begins the next transaction before the asynchronous checkpoint starts. SQLite's cache may spill to disk during
+      // the checkpoint. Those writes must be part of a transaction, so that they are not committed on their own.
       this.#run(() => this.#sqlite!.exec("begin"));
       this.#folding = this.#fold().catch((error) => void this.#fail(error));
       await this.#folding;
@@ -158,8 +161,8 @@ class SqliteDatabase implements Database {
       throw this.#errorOf(error);
     } finally {
       sqlite?.close();
-      // Removes a failed database. Closing it has checkpointed the write-ahead log, so the saved checksum no longer
-      // matches.
+      // Removes a failed database. Its saved checksum no longer matches, because closing the database has checkpointed
+      // the write-ahead log.
       if (!isKept) rmSync(this.#directory, { recursive: true, force: true });
     }
   }

@@ -63,8 +63,8 @@ export function startCommand([program, ...args]: readonly string[], options: Com
 }
 
 /**
- * Returns why `program` (a path, or a name in PATH) cannot be started, or null if no reason is known. Nothing is
- * checked on Windows, which has different rules.
+ * Returns the reason why `program` cannot be started, or null if no reason is known. `program` is a path, or a name in
+ * PATH. Nothing is checked on Windows, which has different rules.
  */
 export function whyNotRunnable(program: string): string | null {
   if (process.platform === "win32") return null;

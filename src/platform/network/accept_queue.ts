@@ -3,7 +3,7 @@
 import { Deque } from "../../core/collections/deque.ts";
 import type { Connection } from "./network.ts";
 
-/** Passes connections to the callers of `accept`, both in their order of arrival. */
+/** Passes incoming connections to the callers of `accept`. Connections and callers are each served in arrival order. */
 export class AcceptQueue {
   readonly #waiting = new Deque<Connection>();
   readonly #accepts = new Deque<(connection: Connection | null) => void>();

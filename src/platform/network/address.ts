@@ -4,8 +4,8 @@ import { UsageError } from "../../core/errors.ts";
 import type { Address } from "./network.ts";
 
 /**
- * Parses an address. The host may be empty, which means all addresses of the machine, and port 0 means any free one.
- * Throws {@link UsageError}, which names `where` when it is given.
+ * Parses an address. An empty host means all addresses of the machine, and port 0 means any free port. Throws
+ * {@link UsageError}; its message includes `where`, if given.
  */
 export function parseAddress(text: string, where = ""): Address {
   const match = /^(\[[0-9A-Fa-f:.%a-z]+\]|[^:[\]/\s]*):(\d{1,5})$/.exec(text.trim());

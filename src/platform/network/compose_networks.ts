@@ -1,11 +1,17 @@
-/** Combines networks: a combined node reaches its own components in memory and all others over TCP. */
+/**
+ * Combines several networks into one. A node that is both broker and controller uses it to reach its own components in
+ * memory, and other nodes over TCP.
+ */
 
 import type { Address, Network } from "./network.ts";
 
 /** The host name of addresses inside the process. */
 export const MEMORY_HOST = "memory";
 
-/** A network that uses `byHost` for the hosts in it, and `otherwise` for all others. */
+/**
+ * Returns a network that routes by host. A host listed in `byHost` uses the network given there. All other hosts use
+ * `otherwise`.
+ */
 export function composeNetworks(byHost: Readonly<Record<string, Network>>, otherwise: Network): Network {
   const networkFor = ({ host }: Address) => Object.hasOwn(byHost, host) ? byHost[host]! : otherwise;
   return {

@@ -25,9 +25,9 @@ export function localRoute({ host, port }: Address, bound: Address): LocalRoute 
 }
 
 /**
- * Wraps a platform so that its connections and datagrams follow the current `routes`. On a local route, the TLS
- * certificate may be for any name that this machine advertises. That is needed because a controller advertises the
- * machine's host name by default, which certificates rarely contain.
+ * Wraps a platform so that its connections and datagrams follow the current `routes`. On a local route, a TLS
+ * certificate is accepted if it contains any name that this machine advertises. This is needed because a controller
+ * advertises the machine's host name by default, and certificates rarely contain that name.
  */
 export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
   const localOf = (address: Address) =>

@@ -8,7 +8,7 @@ import { AcceptQueue } from "./accept_queue.ts";
 import { Pipe } from "./memory_pipe.ts";
 import { type Address, type Connection, type Listener, type Network, NetworkError } from "./network.ts";
 
-/** The most connections that wait to be accepted; more are refused. */
+/** The maximum number of connections that wait to be accepted. Further connections are refused. */
 const BACKLOG = 511;
 const FIRST_EPHEMERAL_PORT = 49152;
 const LAST_PORT = 65535;

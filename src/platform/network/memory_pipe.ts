@@ -1,4 +1,7 @@
-/** A bounded pipe of bytes inside one process: a writer waits while it is full, a reader while it is empty. */
+/**
+ * A bounded pipe of bytes inside one process. The writer waits while the pipe is full, and the reader waits while it is
+ * empty.
+ */
 
 /** The size of a pipe; a full pipe blocks its writer. */
 const CAPACITY_BYTES = 65536;

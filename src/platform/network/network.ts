@@ -45,8 +45,9 @@ export interface Connection {
   readonly local: Address;
   readonly remote: Address;
   /**
-   * Only with TLS: resolves after the handshake. Rejects with the code "tls" if the handshake fails, and with the same
-   * error as a read if the connection ends first. The accepting side must await it before anything else.
+   * Resolves after the TLS handshake; present only on TLS connections. Rejects with the code "tls" if the handshake
+   * fails. If the connection ends before the handshake, rejects with the error that a read would get. The accepting
+   * side must await this promise before it uses the connection.
    */
   readonly secured?: Promise<TlsSession> | undefined;
   /**
@@ -55,9 +56,9 @@ export interface Connection {
    */
   read(target: Uint8Array): Promise<number>;
   /**
-   * Optional: passes each received chunk to `take` as soon as it arrives, which avoids the copy and the promise of
-   * {@link read}. `take` then owns the chunk. Resolves with true once `take` has returned false, and with false at the
-   * end of the stream. It may be mixed with `read` on one connection.
+   * Passes each received chunk to `take` as soon as it arrives. This avoids the copy and the promise that {@link read}
+   * needs. `take` then owns the chunk. Resolves with true when `take` stops the reading by returning false. Resolves
+   * with false at the end of the stream. This method is optional, and may be mixed with `read` on one connection.
    */
   takeChunks?(take: (chunk: Uint8Array<ArrayBuffer>) => boolean): Promise<boolean>;
   /**
@@ -68,8 +69,8 @@ export interface Connection {
   /** Writes all of `bytes`. Resolves when the operating system has accepted them, after which `bytes` may be reused. */
   write(bytes: Uint8Array): Promise<void>;
   /**
-   * Only on some networks: writes as many of the first `length` bytes as the system accepts without waiting, and
-   * returns that count. A result of 0 is not an error; {@link write} reports any error.
+   * Only on some networks: writes up to `length` bytes from the start of `bytes`, without waiting. Returns the number
+   * of bytes that the system accepted. A result of 0 is not an error; {@link write} reports any error.
    */
   writeNow?(bytes: Uint8Array, length: number): number;
   /**

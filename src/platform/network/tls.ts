@@ -35,7 +35,7 @@ export interface Tls {
   context(material: TlsMaterial): Promise<TlsContext>;
 }
 
-/** Whether clients must have a certificate. A certificate that is presented must always be valid. */
+/** Whether clients must present a certificate. If a client presents one, it must be valid in any case. */
 export type ClientAuth = "none" | "requested" | "required";
 
 /** The TLS settings of a listener. */
@@ -62,6 +62,8 @@ export interface TlsSession {
   readonly cipher: string;
   /** The certificate of the other side, in DER; null when it has none. */
   readonly peer: Uint8Array | null;
-  /** Why the peer's certificate is not trusted; null if it is trusted or the peer has no certificate. */
+  /**
+   * The reason why the peer's certificate is not trusted. Null if the certificate is trusted, or if the peer has none.
+   */
   readonly distrust: string | null;
 }

@@ -4,7 +4,7 @@ import { backoffMs, MAX_RETRY_MS } from "./backoff.ts";
 import type { Platform } from "../platform.ts";
 
 export interface RetryOptions {
-  /** How long after the start the last attempt may begin, in milliseconds; unlimited by default. */
+  /** The time limit for starting the last attempt, in milliseconds from the start. Unlimited by default. */
   readonly timeoutMs?: number;
   /** The first back-off, in milliseconds. */
   readonly backoffMs?: number;
@@ -29,7 +29,10 @@ export class Retries {
     this.#startMs = platform.clock.monotonicMs();
   }
 
-  /** Whether the next attempt, after its back-off, would begin at most `timeoutMs` after this object was created. */
+  /**
+   * Whether the next attempt would begin within `timeoutMs` of this object's creation. The back-off before the attempt
+   * is included.
+   */
   isWithin(timeoutMs: number): boolean {
     return this.#platform.clock.monotonicMs() + this.#nextWaitMs() - this.#startMs <= timeoutMs;
   }

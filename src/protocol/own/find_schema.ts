@@ -1,6 +1,6 @@
 /**
- * FindSchema (1000), which Kafka does not have: Sluice's commands use it to get one schema, with the same login and
- * permissions as for records. It is not advertised to other clients.
+ * FindSchema (1000) is a Sluice API that Kafka does not have. Sluice's commands use it to get one schema, with the
+ * login and permissions that they use for records. It is not advertised to other clients.
  */
 
 import { api, array, arrayOf, bytes, int16, int32, message, string } from "../schema.ts";
@@ -10,13 +10,16 @@ const findSchemaRequest = message("FindSchemaRequest", {
   flexible: "0+",
   fields: {
     /**
-     * The subject whose latest version is requested. If the request has an id or a GUID, this is instead the subject
-     * that the records normally use.
+     * The subject whose latest version is requested. A request with an id or a GUID does not ask for the latest
+     * version. This field then names the subject that the records normally use.
      */
     subject: string("0+"),
     id: int32("0+", { default: -1 }),
     guid: string("0+", { default: "" }),
-    /** If a type is given, `schema` is registered under the subject, unless it already exists there. */
+    /**
+     * If this type is set, the request registers `schema` under the subject, unless the subject already has that
+     * schema.
+     */
     schemaType: string("0+", { default: "" }),
     schema: bytes("0+"),
   },
@@ -33,7 +36,7 @@ const findSchemaResponse = message("FindSchemaResponse", {
     id: int32("0+", { default: -1 }),
     schemaType: string("0+", { default: "" }),
     schema: bytes("0+"),
-    /** The subjects that have this schema, as far as the client may see them. */
+    /** The subjects that have this schema. Only subjects that the client may see are listed. */
     subjects: arrayOf(string, "0+"),
     /** The schemas that this schema references, in dependency order: each comes before the schemas that use it. */
     references: array("0+", { name: string("0+"), schema: bytes("0+") }),

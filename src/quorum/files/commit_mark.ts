@@ -1,8 +1,8 @@
 /**
- * The name of the commit mark file, which lies beside the metadata log's directory. It stores the highest committed
- * offset that this node has seen. If the local log at the next start, or a leader's log, ends before this offset, that
- * log has lost committed records. The file is updated within a second of a commit, and never points past the durable
- * end of the log. Kafka ignores the file.
+ * The name of the commit mark file, which is next to the metadata log's directory. The file stores the highest
+ * committed offset that this node has seen. A log that ends before this offset has lost committed records. This check
+ * applies to the local log at startup, and to a leader's log. The file is updated within a second of a commit, and
+ * never points past the durable end of the log. Kafka ignores the file.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -67,7 +67,7 @@ export class CommitMark {
   }
 
   /**
-   * Deletes the commit mark, which accepts the loss of committed records that are missing from the log. Throws
+   * Deletes the commit mark. Deleting it means accepting the loss of any committed records that the log lacks. Throws
    * DiskError.
    */
   remove(): void {
@@ -100,9 +100,9 @@ export class CommitMark {
 }
 
 /**
- * Checks a newly opened metadata log against its commit mark. If committed records are missing, logs a warning, because
- * they can be fetched from another controller. If there is no other controller, throws {@link UsageError}: the node
- * must not start without its newest topics.
+ * Checks a newly opened metadata log against its commit mark. If committed records are missing and another controller
+ * exists, only logs a warning, because the records can be fetched from that controller. If no other controller exists,
+ * throws {@link UsageError}: the node must not start without its newest topics.
  */
 export function checkCommitted(
   log: MetadataLog,
@@ -118,8 +118,8 @@ export function checkCommitted(
   if (found.voters > 1) {
     return logger.warn(`${lost}: waiting for a controller that has them. If none has, ${accept} and restart`);
   }
-  // A deleted metadata directory means that the operator accepts the loss, so the mark is removed. The node later sets
-  // the unknown partitions aside and reports them.
+  // An operator who deletes the metadata directory accepts the loss of its records, so the mark is removed. The node
+  // later sets aside the partitions that it no longer knows, and reports them.
   if (log.isNew) return mark.remove();
   log.abandon();
   throw new UsageError(`${lost}, and no other controller has a copy: restore a backup, or, ${accept}`);

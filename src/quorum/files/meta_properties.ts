@@ -1,6 +1,7 @@
 /**
- * `meta.properties`: says which node of which cluster a log directory belongs to (KIP-631, KIP-858). Written on the
- * first start, so that no formatting step is needed; afterwards a directory of another node or cluster is refused.
+ * `meta.properties` identifies the node and the cluster that own a log directory (KIP-631, KIP-858). The file is
+ * written on the first start, so no formatting step is needed. On later starts, a directory of another node or cluster
+ * is rejected.
  */
 
 import { parseProperties } from "../../config/sources/properties_file.ts";

@@ -86,8 +86,8 @@ export class MetadataLog {
       logStartOffset: 0,
       highWatermark: 0,
     });
-    // Syncs the parent directory, because on a node without partitions nothing else makes this directory's entry
-    // durable.
+    // Syncs the parent directory to make the log directory's entry durable. On a node without partitions, no other code
+    // syncs the parent.
     await disk.syncDirectory(options.dataDirectory);
     if (log.topicId === null) await log.saveTopicId(METADATA_TOPIC_ID);
     const opened = new MetadataLog(log, snapshots, isNew);
@@ -99,9 +99,9 @@ export class MetadataLog {
   }
 
   /**
-   * Whether the log contains the records of a snapshot, or starts at the snapshot's end. A snapshot from the leader is
-   * stored before the old log is dropped. After a crash between these steps, the old log may still hold records from a
-   * former leader.
+   * Whether the log matches a snapshot: it contains the snapshot's records, or starts at the snapshot's end. A crash
+   * can cause a mismatch, because a snapshot from the leader is stored before the old log is dropped. The old log may
+   * then still hold records from a former leader.
    */
   async #leadsTo({ offset, epoch }: OffsetAndEpoch): Promise<boolean> {
     if (this.endOffset < offset) return false;
@@ -174,7 +174,10 @@ export class MetadataLog {
     );
   }
 
-  /** Resolves true when everything below `offset` is durable, false when that will not happen. */
+  /**
+   * Resolves with true when all records below `offset` are durable. Resolves with false if they will never become
+   * durable.
+   */
   flushedTo(offset: Offset): Promise<boolean> {
     return this.#log.flushedTo(offset);
   }
@@ -231,8 +234,8 @@ export class MetadataLog {
   }
 
   /**
-   * Removes old snapshots and records. Keeps the two newest snapshots and the log after the older one, so that a
-   * slightly lagging follower needs no snapshot. Returns the new log start offset, or null if it has not changed.
+   * Removes old snapshots and records. Keeps the two newest snapshots, and all records after the older of the two. A
+   * slightly lagging follower then needs no snapshot. Returns the new log start offset, or null if it has not changed.
    */
   removeOld(): Offset | null {
     const { disk } = this.#log.context;

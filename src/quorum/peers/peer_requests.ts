@@ -73,9 +73,9 @@ export class PeerRequests {
   }
 
   /**
-   * Returns the endpoints of a peer, preferring the configured addresses to those in the metadata log. The log may have
-   * outdated addresses. If all controllers have moved, the old addresses would prevent the election of a leader that
-   * could update them.
+   * Returns the endpoints of a peer. Configured addresses take precedence, because the addresses in the metadata log
+   * may be outdated. Only a leader can update the log. If all controllers had moved, the outdated addresses would
+   * prevent them from electing that leader.
    */
   #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
     const bootstrap = this.#found.get(to) ??

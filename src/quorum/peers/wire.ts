@@ -21,7 +21,8 @@ import { METADATA_TOPIC } from "../files/metadata_log.ts";
 export interface WireContext {
   readonly clusterId: string;
   /**
-   * The name of the controller listener. It completes the node endpoints in responses, which carry no listener name.
+   * The name of the controller listener. It is added to the node endpoints in responses, because those endpoints have
+   * no listener name.
    */
   readonly listenerName: string;
   readonly fetchMaxBytes: number;

@@ -39,8 +39,8 @@ export class Snapshotter {
   }
 
   /**
-   * Counts the bytes of a committed batch toward the next snapshot, and remembers the voter set and kraft.version in
-   * `control`. Also called for a loaded snapshot.
+   * Adds the size of a committed batch to the bytes written since the last snapshot. Also stores the voter set and
+   * kraft.version from `control`. This method is called for a loaded snapshot, too.
    */
   onCommitted(sizeBytes: number, control: ControlSummary | null): void {
     this.#bytesSince += sizeBytes;
@@ -57,8 +57,8 @@ export class Snapshotter {
   }
 
   /**
-   * Writes a snapshot of `image`. Calls `created` when it is durable, with the new start of the log if that has
-   * changed.
+   * Writes a snapshot of `image`, and calls `created` when the snapshot is durable. `created` receives the new log
+   * start offset if that offset has changed.
    */
   write(image: MetadataImage, created: (id: OffsetAndEpoch, logStart: Offset | null) => void): void {
     this.#isWriting = true;
@@ -86,9 +86,9 @@ export class Snapshotter {
     const id: OffsetAndEpoch = { offset: (image.offset + 1) as Offset, epoch: image.epoch };
     const content = { records: snapshotRecords(image), control: this.#controlRecords() };
     const bytes = await encodeSnapshot(image, platform, content);
-    // Flushes the log up to the snapshot's offset first, because recovery at startup skips the log below a snapshot. If
-    // a crash lost that part, the gap would make later records unusable too. A commit does not imply a local flush: the
-    // other voters can form the majority.
+    // First flushes the log up to the snapshot's offset, because recovery at startup does not check the log below a
+    // snapshot. If a crash lost records there, the gap would make the later records unusable too. Even committed
+    // records may not be flushed here yet, because the other voters alone can form a majority.
     if (!await log.flushedTo(id.offset)) throw new Error(`the log is not durable up to ${id.offset}`);
     await platform.disk.writeFileAtomic(`${log.directory}/${snapshotName(id)}`, bytes);
     log.addSnapshot(id);

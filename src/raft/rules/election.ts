@@ -17,8 +17,8 @@ import { keyOf, sameReplica } from "../state/voters.ts";
 /** How long a replica delays its own election so that another candidate can go first, in milliseconds. */
 const YIELD_TO_CANDIDATE_MS = 80;
 /**
- * The maximum number of consecutive election retries that use a short back-off instead of the election timeout. It
- * applies when the leader is known to have resigned.
+ * The maximum number of consecutive quick election retries. A quick retry waits for a short back-off instead of the
+ * election timeout. Quick retries are used when the leader is known to have resigned.
  */
 const MAX_QUICK_ELECTIONS = 8;
 
@@ -29,8 +29,8 @@ export function handleVoteRequest(replica: Replica, token: number, request: Vote
   if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
     return answer(INVALID_REQUEST, false);
   }
-  // Rejects a request that is addressed to another replica, such as this node's former disk (KIP-853). That replica may
-  // already have voted, and its vote is unknown here.
+  // Rejects a request that is addressed to another replica, such as the one that ran on this node's former disk
+  // (KIP-853). That replica may already have voted, and its vote is unknown here.
   if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
     return answer(INVALID_VOTER_KEY, false);
   }
@@ -71,8 +71,8 @@ function grantsPreVote(replica: Replica): boolean {
 }
 
 /**
- * Each replica has one vote per epoch. It votes only for a candidate whose log is at least as up to date, and only
- * while it knows no leader (Raft sections 5.2 and 5.4.1).
+ * Each replica has one vote per epoch. It votes only while it knows no leader. The candidate's log must be at least as
+ * up to date as the replica's own log (Raft sections 5.2 and 5.4.1).
  */
 function grantsVote(replica: Replica, request: VoteRequest, isUpToDate: boolean): boolean {
   if (replica.votedKey !== null) {
@@ -122,7 +122,7 @@ function pollProspective(replica: Replica, state: ProspectiveState): boolean {
       becomeFollower(replica, replica.epoch, { id: replica.leaderId, endpoints: replica.leaderEndpoints });
     } else {
       // If the leader of this epoch has resigned, retries after a short back-off instead of a full election timeout.
-      // The other replicas may just not know of the resignation yet.
+      // The attempt may have failed only because the other replicas do not know of the resignation yet.
       const isEnded = replica.endedEpoch === replica.epoch &&
         replica.lostElections++ < MAX_QUICK_ELECTIONS;
       const waitMs = isEnded ? electionBackoffMs(replica) : replica.randomElectionTimeoutMs();

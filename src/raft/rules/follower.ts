@@ -1,6 +1,7 @@
 /**
- * The rules for a follower: it finds the leader, fetches from it, and truncates diverging records. It loads a snapshot
- * if the leader has deleted the records that it needs (KIP-595, KIP-630). Voters and observers follow the same rules.
+ * The rules for a follower. A follower finds the leader, fetches from it, and truncates diverging records. If the
+ * leader has deleted records that the follower needs, the follower loads a snapshot (KIP-595, KIP-630). Voters and
+ * observers follow the same rules.
  */
 
 import { NO_NODE, type NodeId, type Offset, offset } from "../../core/ids.ts";
@@ -121,8 +122,8 @@ export function handleFetchResponse(replica: Replica, sent: Outstanding, respons
 }
 
 /**
- * Whether fetched records start at the log end offset and have valid epochs: never decreasing, and not above the
- * current epoch.
+ * Whether fetched records start at the log end offset and have valid epochs. The epochs must never decrease, and must
+ * not exceed the current epoch.
  */
 function continues(replica: Replica, records: FetchedRecords): boolean {
   if (records.baseOffset !== replica.log.logEndOffset || records.endOffset < records.baseOffset) return false;
@@ -151,8 +152,8 @@ const ELECTION_STAGGER_MS = 40;
 
 /**
  * Reacts when the leader's process seems to be gone. A voter soon requests pre-votes, and meanwhile grants pre-votes to
- * others (KIP-996). If most voters still reach the leader, nothing changes. Voters start in the order of their ids, so
- * that one wins before the next starts. An observer queries other nodes for the new leader.
+ * others (KIP-996). If most voters still reach the leader, nothing changes. Voters request pre-votes in the order of
+ * their ids, so that one voter can win before the next begins. An observer queries other nodes for the new leader.
  */
 export function doubtLeader(replica: Replica, state: FollowerState): void {
   const { config, nowMs } = replica;
@@ -219,7 +220,9 @@ export function followHighWatermark(replica: Replica, leaderHighWatermark: Offse
   replica.advanceHighWatermark(offset(Math.min(leaderHighWatermark, replica.log.logEndOffset)));
 }
 
-/** The shortened timeout for a leader that most nodes cannot reach, as a multiple of the maximum fetch wait. */
+/**
+ * The shorter timeout that applies when most nodes cannot reach the leader. It is a multiple of the maximum fetch wait.
+ */
 const SILENCE_FACTOR = 1.5;
 /**
  * The minimum interval between pre-votes while the leader is silent and unreachable for most nodes, in milliseconds.
@@ -227,17 +230,17 @@ const SILENCE_FACTOR = 1.5;
 const PREVOTE_RETRY_MS = 100;
 
 /**
- * Returns the longest expected gap between two messages of a healthy leader or follower. It does not allow for short
- * pauses of the process.
+ * Returns the longest expected gap between two messages from a healthy leader or follower. The result includes no
+ * margin for short pauses of the process.
  */
 export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
   return fetchMaxWaitMs * SILENCE_FACTOR;
 }
 
 /**
- * Returns the time at which a leader that most nodes cannot reach counts as lost; Infinity if the leader is reachable.
- * The time counts from the leader's last response to this replica. Otherwise a firewall that blocks only gossip would
- * remove a healthy leader.
+ * Returns the time at which a silent leader counts as lost. This applies only if most nodes cannot reach the leader;
+ * otherwise the result is Infinity. The silence is measured from the leader's last response to this replica. Relying on
+ * gossip alone would remove a healthy leader if a firewall blocked only gossip.
  */
 function silentLeaderMs(replica: Replica): number {
   if (!replica.unreachable.has(replica.leaderId)) return Infinity;
@@ -299,8 +302,9 @@ export function pollLeaderSearch(replica: Replica): void {
 }
 
 /**
- * The time until which the leader search waits for a node's response. An observer soon moves on to the next node. A
- * voter waits longer, because it cannot send a vote request to a node whose response is still pending.
+ * Returns the time until which the leader search waits for the response of node `id`. An observer soon moves on to the
+ * next node. A voter waits longer, because it cannot send a vote request to that node while the response is still
+ * pending.
  */
 function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
   return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
@@ -314,8 +318,8 @@ function searchTargets(
   const others = otherVoters(replica);
   // Prefers reachable voters, because a request to an unreachable voter would delay the search until it times out.
   const reachable = others.filter(({ id }) => !unreachable.has(id));
-  // If all reachable voters have failed, an observer also queries the unreachable ones. They may have recovered without
-  // the observer knowing.
+  // If the requests to all reachable voters have failed, an observer also queries the voters marked as unreachable.
+  // They may have recovered without the observer knowing.
   const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
   return [
     ...(isHopeful ? reachable : others),

@@ -1,7 +1,7 @@
 /**
- * A fetch that waits at the leader until its timeout, or until there is something to report: records, a truncation, a
- * snapshot or a newer high watermark (KIP-1166). A hundred brokers may be waiting. So the leader checks all waiting
- * fetches only after a change that affects all of them.
+ * A fetch that waits at the leader until it times out or the leader has something to report. That can be records, a
+ * truncation, a snapshot or a newer high watermark (KIP-1166). A hundred brokers may be waiting, so checking all their
+ * fetches is expensive. The leader does that only after a change that affects every fetch.
  */
 
 import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";

@@ -52,8 +52,8 @@ export function handleFetchRequest(replica: Replica, token: number, request: Fet
 }
 
 /**
- * Updates a replica's progress from its fetch. The fetch offset shows how much of its log is durable and matches the
- * leader's log. An invalid offset is ignored.
+ * Updates a replica's progress from its fetch. The fetch offset shows how far the replica's log is durable and matches
+ * the leader's log. An invalid offset is ignored.
  */
 function recordFetch(replica: Replica, leader: LeaderState, request: FetchRequest): void {
   const progress = progressOf(replica, leader, request.replicaKey);
@@ -117,7 +117,7 @@ export function pollLeader(replica: Replica, leader: LeaderState): boolean {
 
 /**
  * Advances the high watermark to the offset that is durable on a majority of the voters. That offset must belong to
- * this epoch: records of earlier epochs cannot be committed by counting replicas (Raft section 5.4.2, figure 8). The
+ * this epoch, because a majority alone does not commit a record of an earlier epoch (Raft section 5.4.2, figure 8). The
  * leader counts its own flushed offset only if it is a voter (KIP-853).
  */
 function advanceCommit(replica: Replica, leader: LeaderState): void {
@@ -139,8 +139,9 @@ function advanceCommit(replica: Replica, leader: LeaderState): void {
 }
 
 /**
- * Returns the latest time since which a majority of the voters has contacted this leader. The leader counts itself if
- * it is a voter. Returns Infinity if the leader alone is a majority.
+ * Returns the time of the last contact with a majority of the voters. Each voter of that majority has contacted this
+ * leader at that time or later. The leader counts itself if it is a voter. Returns Infinity if the leader alone is a
+ * majority.
  */
 export function majorityHeardMs(replica: Replica, leader: LeaderState): number {
   const { others, isVoting } = voterProgress(replica, leader);
@@ -156,7 +157,10 @@ function quorumDeadlineMs(replica: Replica, leader: LeaderState): number {
   return majorityHeardMs(replica, leader) + replica.config.fetchTimeoutMs * 1.5;
 }
 
-/** Announces this leader to voters that do not fetch (KIP-595): at once after the election, then repeatedly. */
+/**
+ * Announces this leader to the voters that are not fetching from it (KIP-595). The first announcement is sent right
+ * after the election, and is then repeated.
+ */
 function announce(replica: Replica, leader: LeaderState): void {
   for (const { voter } of voterProgress(replica, leader).others) {
     if (replica.nowMs < (leader.announceAtMs.get(voter.id) ?? 0)) continue;
@@ -200,8 +204,8 @@ export function leaderDeadlineMs(replica: Replica, leader: LeaderState): number 
 }
 
 /**
- * Sends EndQuorumEpoch until every voter has confirmed it, then becomes an ordinary replica (KIP-595); true when the
- * role has changed.
+ * Sends EndQuorumEpoch until every voter has confirmed it, and then becomes an ordinary replica (KIP-595). Returns true
+ * if the role has changed.
  */
 export function pollResigned(replica: Replica, state: ResignedState): boolean {
   const isOver = state.unacknowledged.size === 0 && replica.shutdownDeadlineMs !== null;

@@ -63,8 +63,8 @@ function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
   if (request.type === "addVoter") return request.voter;
   const key = request.type === "removeVoter" ? request.voterKey : request.voter;
   const entry = present(replica.voters.voter(key.id), "the voter to change");
-  // An update keeps the directory id of the existing entry. The voter may have sent its request while the voter set was
-  // static and had no directory ids.
+  // An update keeps the directory id of the existing entry. The request may lack that id, because the voter may have
+  // sent it while the voter set was static and had no directory ids.
   return request.type === "removeVoter" ? entry : { ...request.voter, directoryId: entry.directoryId };
 }
 
@@ -100,8 +100,8 @@ function addRefusal(replica: Replica, voter: Voter): Refusal | null {
 
 /**
  * Returns the reason to reject a voter's removal, or null. A node that lost its disk requests the removal of its old
- * entry (KIP-1186). That is rejected if the old replica still fetches: two live nodes then have the same id, and would
- * keep removing each other.
+ * entry (KIP-1186). The request is rejected if the old replica is still fetching. In that case two live nodes have the
+ * same id, and they would keep removing each other.
  */
 function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
   if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
@@ -141,9 +141,10 @@ function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refu
 }
 
 /**
- * Writes the directory ids of a static voter list into the log before the leader commits anything else. A voter without
- * a directory id could come back with an empty disk and vote as if it had all records. Voters that have not fetched yet
- * get their ids later, and do not count for commits until then. Returns true if this is done or not needed.
+ * Writes the directory ids of a static voter list into the log, before the leader commits anything else. A voter
+ * without a directory id could come back with an empty disk and vote as if it had all records. If a voter has not
+ * fetched yet, its id is written later. Until then, that voter does not count for commits. Returns true if the ids are
+ * written or not needed.
  */
 export function pollNames(replica: Replica, leader: LeaderState): boolean {
   const { log, voters, config } = replica;

@@ -1,4 +1,4 @@
-/** The changes of role. Each function ends the old role and persists the new state first. */
+/** The transitions between roles. Each function first ends the old role and persists the new state. */
 
 import { assert } from "../../core/assert.ts";
 import { type LeaderEpoch, leaderEpoch, NO_NODE, type NodeId, offset } from "../../core/ids.ts";
@@ -45,8 +45,8 @@ function moveToEpoch(replica: Replica, epoch: LeaderEpoch): void {
 }
 
 /**
- * Returns the running election deadline, or a new one if no timer runs. A higher epoch alone must not reset the timer
- * (Raft section 5.2).
+ * Returns the current election deadline, or a new deadline if no election timer is running. A higher epoch alone must
+ * not reset the timer (Raft section 5.2).
  */
 function runningElectionDeadlineMs(replica: Replica): number {
   if (!replica.canStand) return Infinity;
@@ -77,8 +77,8 @@ export function becomeVoted(replica: Replica, candidate: ReplicaKey): void {
 }
 
 /**
- * After this many lost leaders in a row, an observer follows the leader that the others report, even if that leader
- * seemed to be gone.
+ * The limit on consecutive losses of a leader. At this limit, an observer follows the leader that other nodes report,
+ * even if that leader seemed to be gone.
  */
 const MAX_LOST_LEADERS = 4;
 

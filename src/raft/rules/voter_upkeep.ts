@@ -1,6 +1,7 @@
 /**
- * Keeps this replica's entry in the voter set up to date (KIP-853, KIP-1186). It reports changed endpoints and
- * versions. With `autoJoin` it also joins the set, and replaces the node's old entry after a lost disk.
+ * Keeps this replica's entry in the voter set up to date (KIP-853, KIP-1186). The replica reports changed endpoints and
+ * versions to the leader. With `autoJoin`, it also joins the voter set, and replaces its old entry if the node has lost
+ * its disk.
  */
 
 import type { RaftRequest } from "../messages.ts";
@@ -25,8 +26,8 @@ export function isSameEntry(left: Voter, right: Voter): boolean {
 }
 
 /**
- * Returns this replica's updated voter entry if its endpoints or versions have changed. Returns undefined if they have
- * not, or if the replica is not a voter.
+ * Returns this replica's updated voter entry if its endpoints or versions have changed. Returns undefined if nothing
+ * has changed, or if the replica is not a voter.
  */
 export function changedEntry(replica: Replica): Voter | undefined {
   const { config, localKey, voters } = replica;
@@ -63,16 +64,16 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
 }
 
 /**
- * Sends the request that updates this replica's voter entry, if one is needed. It is repeated a few times per fetch
- * timeout, because the leader rejects it while another voter is joining. The response is ignored: the fetched voter set
- * shows whether to retry.
+ * Sends the request that updates this replica's voter entry, if an update is needed. The request is repeated a few
+ * times per fetch timeout, because the leader rejects it while another voter is joining. The response is ignored: the
+ * fetched voter set shows whether to retry.
  */
 export function pollUpkeep(replica: Replica, state: FollowerState): void {
   if (!state.hasFetched || replica.nowMs < state.upkeepAtMs) return;
   const request = upkeepRequest(replica, state);
   const { config: { autoJoin, canBeVoter, fetchTimeoutMs }, localKey, voters } = replica;
-  // A controller that wants to become a voter retries more often. Until all controllers vote, a new cluster tolerates
-  // fewer failures than it could.
+  // A controller that wants to become a voter retries more often. A new cluster reaches its full fault tolerance only
+  // when all controllers are voters.
   const wantsVote = autoJoin === true && canBeVoter && voters.voter(localKey.id) === undefined;
   state.upkeepAtMs = replica.nowMs + fetchTimeoutMs / (wantsVote ? 20 : 4);
   if (request === null) return;

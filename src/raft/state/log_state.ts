@@ -35,7 +35,10 @@ export class LogState {
     this.#committed = summary.committed ?? null;
   }
 
-  /** The end of the committed records that this log has lost and not yet fetched again; null if none are missing. */
+  /**
+   * If this log has lost committed records, the position at which those records end. Null if no records are missing, or
+   * once they have been fetched again.
+   */
   get lostEnd(): OffsetAndEpoch | null {
     return this.#committed !== null && this.#committed.offset > this.logEndOffset ? this.#committed : null;
   }
@@ -133,8 +136,8 @@ export class LogState {
   }
 
   /**
-   * Compares a follower's position with this log. The follower may continue, must truncate its log, or must load a
-   * snapshot because this log no longer reaches back far enough (KIP-630).
+   * Compares a follower's position with this log. There are three outcomes: the follower may continue, must truncate
+   * its log, or must load a snapshot. It needs a snapshot if this log no longer has the older records (KIP-630).
    */
   positionOf(fetchOffset: Offset, lastFetchedEpoch: LeaderEpoch): Position {
     const start = this.logStartOffset;
@@ -165,9 +168,9 @@ export class LogState {
   }
 
   /**
-   * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1): it has a later last epoch, or
-   * the same epoch and at least the same length. If this log has lost committed records, the candidate must have those
-   * too.
+   * Whether a candidate's log is at least as up to date as this log (Raft section 5.4.1). The candidate's last epoch
+   * must be later, or the epochs must be equal and the candidate's log at least as long. If this log has lost committed
+   * records, the candidate must also have those records.
    */
   isUpToDate(candidate: OffsetAndEpoch): boolean {
     const { epoch, offset } = this.lostEnd ?? this.end;

@@ -1,4 +1,7 @@
-/** Requests in flight: at most one for each peer, with timeouts, and back-off after failures. */
+/**
+ * Tracks the requests in flight and their timeouts. Each peer has at most one request at a time, and a back-off after a
+ * failure.
+ */
 
 import type { NodeId } from "../../core/ids.ts";
 import type { RaftRequest } from "../messages.ts";
@@ -33,7 +36,7 @@ export class Peers {
     return peer === undefined || (peer.outstanding === null && peer.retryAtMs <= nowMs);
   }
 
-  /** The time at which the next request may be sent to `id` if no response arrives. */
+  /** Returns the time at which the next request may be sent to `id`, assuming that no response arrives before then. */
   readyAtMs(id: NodeId): number {
     const peer = this.#peers.get(id);
     if (peer === undefined) return 0;

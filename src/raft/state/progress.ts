@@ -1,4 +1,4 @@
-/** The progress of each replica as the leader knows it, voters and observers. */
+/** The leader's view of the progress of each voter and observer. */
 
 import { type Offset, offset } from "../../core/ids.ts";
 import type { Replica } from "./replica.ts";

@@ -1,6 +1,7 @@
 /**
- * The state of one replica and the effects of the step that is running. The rules live beside it: transitions.ts,
- * election.ts, follower.ts, leader.ts, membership.ts. Nothing outside this folder sees it.
+ * The state of one replica, and the effects of the current step. The rules that change this state are in
+ * transitions.ts, election.ts, follower.ts, leader.ts and membership.ts. No code outside the raft module sees this
+ * state.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -36,7 +37,7 @@ export class Replica {
   lostElections = 0;
   /** The newest epoch whose leader has resigned: a node that still reports this leader is out of date. */
   endedEpoch: LeaderEpoch = NO_EPOCH;
-  /** How many consecutive leaders were lost before they sent a response. */
+  /** The number of consecutive times that this replica lost a leader before it got a response from that leader. */
   lostLeaders = 0;
   /**
    * The time at which to start querying other nodes for the leader. The delay gives them time to find the leader
@@ -49,19 +50,21 @@ export class Replica {
   /** Nodes that most of the others cannot reach. */
   unreachable: ReadonlySet<NodeId> = new Set();
   /**
-   * The time of the last response from the leader of {@link heardEpoch}. Before the first response, the time when that
-   * leader became known.
+   * The time of the last response from the leader of {@link heardEpoch}. Until the first response arrives, it is the
+   * time at which this replica learned of that leader.
    */
   leaderHeardMs = 0;
   heardEpoch: LeaderEpoch = NO_EPOCH;
-  /** When this process last resumed after a pause. */
+  /** The time at which this process last resumed after a pause. */
   resumedMs = -Infinity;
-  /** The earliest time for the next pre-vote that a silent, unreachable leader can trigger. */
+  /**
+   * The earliest time at which this replica may start another pre-vote because its leader is silent and unreachable.
+   */
   nextDoubtMs = 0;
 
   nowMs = 0;
   effects: Effect[] = [];
-  /** Where the log ended when this replica was started. */
+  /** The log end offset at the time when this replica was started. */
   readonly #firstEndOffset: Offset;
   #persisted: string;
   #persistedVote: string;
@@ -90,15 +93,16 @@ export class Replica {
   }
 
   /**
-   * Whether this replica is a voter. If its disk differs from the one in the voter set, it is an observer (KIP-853).
+   * Whether this replica is a voter. A replica whose directory id differs from its entry in the voter set is only an
+   * observer (KIP-853).
    */
   get isVoter(): boolean {
     return this.config.canBeVoter && this.voters.includes(this.localKey);
   }
 
   /**
-   * Whether this replica can be a candidate. It still can for a while after its removal as a voter. It cannot while
-   * its log lacks committed records.
+   * Whether this replica can be a candidate. A removed voter can be a candidate for a while after its removal. A
+   * replica whose log lacks committed records cannot be a candidate.
    */
   get canStand(): boolean {
     return this.config.canBeVoter && this.log.lostEnd === null && this.voters.mayNeed(this.localKey);
@@ -113,9 +117,9 @@ export class Replica {
   }
 
   /**
-   * Emits a write of `quorum-state` before all later effects (Raft section 5.1: a server responds only after its term
-   * and vote are on stable storage). Consecutive writes are merged into the last one, so a single node syncs only once
-   * at startup.
+   * Emits an effect that writes `quorum-state`. The write precedes all later effects, because a server may respond only
+   * after its term and vote are on stable storage (Raft section 5.1). Consecutive writes are merged into the last one,
+   * so that a single-node cluster syncs only once at startup.
    */
   persist(): void {
     const state = { leaderId: this.leaderId, leaderEpoch: this.epoch, votedKey: this.votedKey };
@@ -129,7 +133,8 @@ export class Replica {
     let first = this.effects.length;
     while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
     const replaced = this.effects.splice(first);
-    // If the merge dropped a `leaderChanged` effect, the driver never saw that leader, so it must be announced again.
+    // Merging the writes may have dropped a `leaderChanged` effect. The driver then never saw that leader, so the
+    // leader must be announced again.
     if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
     this.emit({ type: "persist", state });
   }
@@ -214,7 +219,7 @@ export class Replica {
   }
 }
 
-/** Whether an effect concerns only this process. A later effect of the same kind may replace such an effect. */
+/** Whether an effect concerns only this process. If it does, a later effect of the same kind may replace it. */
 function isPrivate(effect: Effect): boolean {
   return effect.type === "persist" || effect.type === "leaderChanged";
 }

@@ -54,7 +54,7 @@ export interface FollowerState {
   /** The leader's last known high watermark; -1 when unknown. */
   leaderHighWatermark: Offset;
   download: SnapshotDownload | null;
-  /** When to check this replica's entry in the voter set next. */
+  /** The time of the next check of this replica's entry in the voter set. */
   upkeepAtMs: number;
 }
 
@@ -80,11 +80,11 @@ export interface LeaderState {
   readonly replicas: Map<string, Progress>;
   voters: VoterProgress | null;
   readonly held: HeldFetches;
-  /** When to remove observers that no longer fetch. */
+  /** The time at which to remove the observers that no longer fetch. */
   sweepAtMs: number;
   /**
-   * For each voter, the time to send BeginQuorumEpoch unless the voter fetches first. A voter without an entry is sent
-   * the request at once.
+   * For each voter, the time at which the leader sends BeginQuorumEpoch, unless the voter fetches first. If a voter has
+   * no entry, the leader sends the request at once.
    */
   readonly announceAtMs: Map<NodeId, number>;
   /** Whether a record of this epoch is committed. */

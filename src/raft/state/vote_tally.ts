@@ -1,4 +1,4 @@
-/** Counts the votes of one election or pre-election over the voter set it began with. */
+/** Counts the votes of one election or pre-vote. It uses the voter set from the start of that election. */
 
 import type { NodeId } from "../../core/ids.ts";
 import type { ReplicaKey, Voter } from "../types.ts";
@@ -34,7 +34,7 @@ export class VoteTally {
     return this.#voters.length - this.#count(false) < majorityOf(this.#voters.length);
   }
 
-  /** Whether a majority is impossible if the voters whose processes have exited do not come back. */
+  /** Whether a majority is out of reach, assuming that the voters whose processes have exited stay down. */
   get isHopeless(): boolean {
     const possible = this.#voters.filter(({ id }) => this.#votes.get(id) ?? !this.#gone.has(id));
     return possible.length < majorityOf(this.#voters.length);

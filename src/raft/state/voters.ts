@@ -1,4 +1,7 @@
-/** The voter sets and kraft.version of the log (KIP-853). The newest one is in force, committed or not. */
+/**
+ * The voter sets and kraft.version values in the log (KIP-853). The newest of each applies, even if it is not committed
+ * yet.
+ */
 
 import { type NodeId, type Offset, offset } from "../../core/ids.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
@@ -15,8 +18,8 @@ export function sameReplica(left: ReplicaKey, right: ReplicaKey): boolean {
 }
 
 /**
- * Whether an entry names exactly this replica. An entry without a directory id does not, because it may refer to the
- * node's former disk.
+ * Whether `entry` identifies exactly the replica `key`. An entry without a directory id does not match, because it may
+ * refer to the node's former disk.
  */
 export function isNamedBy(entry: ReplicaKey, key: ReplicaKey): boolean {
   return entry.id === key.id && entry.directoryId === key.directoryId;
@@ -72,9 +75,9 @@ export class VoterHistory {
   }
 
   /**
-   * Whether the replica is in the current voter set, or in the previous set while the change may be uncommitted. A
-   * voter that is being removed can still be a candidate, because it may have the only log that can win (Raft thesis
-   * section 4.2.2).
+   * Whether the replica is in the current voter set. The previous set also counts while the change may be uncommitted.
+   * So a voter that is being removed can still be a candidate. This is needed because it may have the only log that can
+   * win an election (Raft thesis section 4.2.2).
    */
   mayNeed(key: ReplicaKey): boolean {
     return this.#sets.some(({ voters }) => voters.some((voter) => sameReplica(voter, key)));

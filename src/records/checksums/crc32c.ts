@@ -10,7 +10,8 @@ const POLYNOMIAL = 0x82f63b78;
 /** The minimum input size for WebAssembly. Measurements show that the look-up tables are faster for shorter inputs. */
 const WASM_FROM_BYTES = 192;
 /**
- * The WebAssembly module is loaded once long inputs add up to this many bytes. Until then, they use the look-up tables.
+ * The WebAssembly module is loaded once the total size of all long inputs reaches this many bytes. Until then, long
+ * inputs also use the look-up tables.
  */
 const LOAD_FROM_BYTES = 262144;
 const TABLE_COUNT = 16;

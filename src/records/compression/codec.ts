@@ -9,7 +9,7 @@ import { gzipCompress, gzipDecompress } from "./gzip.ts";
 
 export { DecompressError };
 
-/** Kafka's names of the compression types, at the index of their ids in a batch's attributes. */
+/** Kafka's names of the compression types. The array index is the type's id in a batch's attributes. */
 export const compressionNames = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type CompressionName = (typeof compressionNames)[number];
 
@@ -24,8 +24,9 @@ export function compressionName(id: number): CompressionName | undefined {
 }
 
 /**
- * The levels of KIP-390 (`compression.gzip.level` and so on): minimum, maximum and default. gzip's default is zlib's
- * own choice. LZ4 accepts every level, but here always runs at the speed of Kafka's default.
+ * The minimum, maximum and default compression levels (KIP-390), for configs such as `compression.gzip.level`. For
+ * gzip, the default lets zlib choose the level. For LZ4, every level is accepted, but Sluice always compresses at the
+ * speed of Kafka's default level.
  */
 export const compressionLevels = {
   gzip: { min: 1, max: 9, default: -1 },
@@ -34,8 +35,9 @@ export const compressionLevels = {
 } as const;
 
 /**
- * Decompresses `bytes`: returns a view of `bytes` for "none", else new bytes. Throws {@link DecompressError} when they
- * are malformed or the output exceeds `maxOutputBytes`; no more than that is ever allocated.
+ * Decompresses `bytes`. Returns a view of `bytes` for the codec "none", and a new buffer for other codecs. Throws
+ * {@link DecompressError} if the input is malformed or the output exceeds `maxOutputBytes`. Never allocates more than
+ * `maxOutputBytes`.
  */
 export function decompress(codec: CompressionName, bytes: Uint8Array, maxOutputBytes: number): Uint8Array {
   switch (codec) {
@@ -80,9 +82,9 @@ export function discard(output: Uint8Array, source: Uint8Array): void {
 }
 
 /**
- * Compresses `bytes`: returns a view of `bytes` for "none", else new bytes. `level` defaults to Kafka's default, and is
- * ignored for none and snappy. A level outside {@link compressionLevels} is a broken invariant, because the
- * configuration is validated earlier.
+ * Compresses `bytes`. Returns a view of `bytes` for the codec "none", and a new buffer for other codecs. `level`
+ * defaults to Kafka's default, and is ignored for "none" and "snappy". A level outside {@link compressionLevels} is a
+ * bug, because the configuration is validated earlier.
  */
 export function compress(codec: CompressionName, bytes: Uint8Array, level?: number): Uint8Array {
   switch (codec) {

@@ -20,8 +20,8 @@ export function need(codec: string, bytes: Uint8Array, at: number, length: numbe
 }
 
 /**
- * Returns the position of the first frame with `magic` at or after `from`, or the end of `bytes` if only skippable
- * frames follow. Throws DecompressError for a truncated frame or an unknown magic number.
+ * Returns the position of the next frame that starts with `magic`, searching from `from`. Returns the end of `bytes` if
+ * only skippable frames follow. Throws DecompressError for a truncated frame or an unknown magic number.
  */
 export function findFrame(codec: string, bytes: Uint8Array, from: number, magic: number): number {
   let at = from;

@@ -1,6 +1,7 @@
 /**
- * Shared functions of the codecs that use node:zlib. They are synchronous, because asynchronous calls would break
- * deterministic replay. Only large payloads go through a stream, and never in a simulation.
+ * Shared functions of the codecs that use node:zlib. The functions are synchronous, because asynchronous calls would
+ * break deterministic replay. The exception is large payloads, which go through a stream. Simulations never use a
+ * stream.
  */
 
 import type { Transform } from "node:stream";
@@ -11,15 +12,15 @@ import { bomb, corrupt, DecompressError } from "./errors.ts";
 import type { Output } from "./output.ts";
 
 /**
- * The size of a stream's input and output chunks. It is kept small, because touching much more memory for the first
- * time can take a millisecond.
+ * The size of a stream's input and output chunks. Chunks are kept small, because the first access to a much larger
+ * block of memory can take a millisecond.
  */
 const STREAM_CHUNK_BYTES = 256 * 1024;
 export const IN_PIECES = { chunkSize: STREAM_CHUNK_BYTES };
 
 /**
- * The highest output limit passed to node:zlib. It accepts limits from 1 up to the maximum buffer size, which differs
- * by runtime but is never below this value.
+ * The highest output limit that is passed to node:zlib. That library accepts limits from 1 up to the runtime's maximum
+ * buffer size. That size differs between runtimes, but is never below this value.
  */
 const MAX_BUFFER_BYTES = 0x7fffffff;
 

@@ -1,6 +1,6 @@
 /**
- * Zstandard (RFC 8878) with node:zlib. That library accepts truncated frames and, in Deno, stops after the first of
- * several. So this module finds the frames first, and decompresses each separately.
+ * Zstandard (RFC 8878) with node:zlib. That library does not reject truncated frames. In Deno, it also stops after the
+ * first frame. So this module first finds the frames, and then decompresses each one separately.
  */
 
 import * as zlib from "node:zlib";

@@ -67,7 +67,10 @@ export async function incompatibilities(
 /** The metadata property with the comma-separated names of fields that may not be used. */
 const RESERVED = "confluent:reserved";
 
-/** Finds fields with reserved names, and reserved names that were removed (`validateFields`). */
+/**
+ * Reports fields that use a reserved name. Also reports names that the previous version reserved but the new schema
+ * does not (`validateFields`).
+ */
 async function reservedFields(
   { parsed, metadata }: Candidate,
   previous: StoredSchema | undefined,

@@ -18,9 +18,9 @@ export interface ComingVersion {
 }
 
 /**
- * Returns the effective metadata and rules of a schema. A schema without its own inherits them from the previous
- * version. The subject's overrides take precedence over these values, and the subject's defaults apply last. `version`
- * is null when a schema is only looked up.
+ * Returns the effective metadata and rules of a schema. A schema that has no metadata or rules inherits them from the
+ * previous version. The subject's overrides have the highest precedence, and the subject's defaults have the lowest.
+ * `version` is null when a schema is only looked up.
  */
 export function contractOf(
   own: Contract,
@@ -56,14 +56,14 @@ export function ruleSetOf(fields: RuleSet): RuleSet {
   );
 }
 
-/** Whether the stored version `one` has the same metadata and rules as the schema that the client sent. */
+/** Whether `one`, a stored version, has the same metadata and rules as the schema that the client sent. */
 export function isSameContract(sent: Contract, one: Contract): boolean {
   return textOf(sent.ruleSet) === textOf(one.ruleSet) && textOf(sent.metadata) === textOf(one.metadata);
 }
 
 /**
- * Like {@link isSameContract}, ignoring the version number in the metadata; if a number was sent, it must equal the
- * version's number.
+ * Like {@link isSameContract}, but treats the version number in the metadata separately. If the client sent no number,
+ * the number is ignored. If it sent one, that number must equal `one.version`.
  */
 export function isSameButForNumber(sent: Contract, one: Contract & Pick<StoredSchema, "version">): boolean {
   const number = sent.metadata?.properties?.[VERSION];

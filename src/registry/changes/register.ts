@@ -23,7 +23,7 @@ export function checkWritable(subject: string, basis: Basis): void {
 export interface Registration {
   readonly version: StoredSchema;
   /**
-   * Whether the response must contain the whole version. That is the case if the version has metadata or rules, or
+   * Whether the response must contain the whole version. This is needed if the version has metadata or rules, or if it
    * contains more than the client sent.
    */
   readonly isCompleted: boolean;
@@ -109,8 +109,8 @@ function checkMode({ subject, id }: SentSchema, mode: string): void {
 }
 
 /**
- * Returns the id for a schema: the id that the client sent, else the id of the same schema in this context, else the
- * next free id. Throws if the client's id belongs to a different schema.
+ * Returns the id for a schema. An id that the client sent is used first. Otherwise, an identical schema in this context
+ * supplies the id. If there is none, the next free id is used. Throws if the client's id belongs to a different schema.
  */
 function idFor(schema: SentSchema, { state }: Basis): number {
   const context = contextOf(schema.subject);

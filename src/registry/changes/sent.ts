@@ -1,4 +1,4 @@
-/** Schemas as clients send them, and the search for registered versions that equal them. */
+/** Describes a schema as a client sends it, and finds the registered versions that equal it. */
 
 import type { Candidate } from "./compatibility.ts";
 import { contractOf, isSameButForNumber, isSameContract } from "./data_contract.ts";
@@ -18,7 +18,10 @@ const MAX_SCHEMA_LENGTH = 1_048_576;
 export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "deleted"> {
   /** The schema id that the client specifies in import mode; null otherwise. */
   readonly id: number | null;
-  /** The requested version number; -1 for the newest or a new version; null for any version that has the schema. */
+  /**
+   * The requested version number. The value -1 means the newest version or a new one. Null means any version that has
+   * the schema.
+   */
   readonly version: number | null;
   /** Whether to normalize the schema's text. */
   readonly normalize: boolean;
@@ -40,8 +43,8 @@ export function plainSchema(given: Pick<SentSchema, "subject" | "schema" | "sche
 }
 
 /**
- * Finds the version whose text is exactly the text that the client sent. Most requests match such a version, so they
- * need no parsing. This also finds imported versions that the parser rejects.
+ * Finds the version whose text is identical to the client's text. Most requests match a version in this way, so they
+ * need no parsing. This search also finds imported versions that the parser rejects.
  */
 export async function findVerbatim(
   sent: SentSchema,
@@ -131,8 +134,8 @@ export async function candidateOf(sent: SentSchema, basis: Basis): Promise<Candi
 }
 
 /**
- * Throws if a new schema uses one reference name for two targets. If validation is enabled, also throws for a flaw such
- * as an invalid default value.
+ * Throws if a new schema uses the same reference name for two different targets. If validation is enabled, also throws
+ * if the schema has a flaw, such as an invalid default value.
  */
 export function checkFlaws({ facts, text }: Canonical, { isStrict, state }: Basis): void {
   const targets = new Map<string, string>();
@@ -159,7 +162,7 @@ function find(sent: SentSchema, versions: readonly StoredSchema[]): StoredSchema
     same.findLast((one) => isSameButForNumber(sent, one));
 }
 
-/** Like {@link find}, but also matches when the client has sent the text with its references inlined. */
+/** Like {@link find}, but also matches if the client's text contains the referenced schemas inline. */
 export async function findSame(
   { text, parsed }: Canonical,
   versions: readonly StoredSchema[],
@@ -182,7 +185,10 @@ function referenceFields({ name, subject, version }: SchemaReference) {
 export interface Canonical {
   readonly parsed: FencedSchema;
   readonly facts: SchemaFacts;
-  /** The schema as sent, but with the text to store and the resolved versions of its references. */
+  /**
+   * The client's schema, with two changes: its text is the text to store, and its references have resolved version
+   * numbers.
+   */
   readonly text: SentSchema;
 }
 

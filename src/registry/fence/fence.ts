@@ -1,7 +1,7 @@
 /**
- * The fence is a sandbox for all work on users' schemas and records. Jobs run in helper processes, which start on first
- * use, exit when idle, and kill themselves at a time or memory limit. Threads are not used, because only Node can limit
- * a thread's memory, and even then only its heap.
+ * The fence is a sandbox for all work on users' schemas and records. Jobs run in helper processes. A helper starts on
+ * first use, exits when idle, and kills itself if it exceeds a time or memory limit. Threads would not be enough: only
+ * Node can limit a thread's memory, and that limit covers only the heap.
  */
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -15,8 +15,8 @@ import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
 const MAX_HELPERS = 3;
 /**
- * The number of helper processes that one job owner (a topic or subject) may use at a time. All owners that recently
- * exceeded a limit share a single quota of this size.
+ * The number of helper processes that one job owner (a topic or subject) may use at a time. Owners that recently
+ * exceeded a time or memory limit count together as a single owner.
  */
 const MAX_OF_PARTY = 2;
 const SUSPECT_MS = 60_000;
@@ -24,7 +24,10 @@ const SUSPECT_MS = 60_000;
 const PATIENCE_MS = 25;
 const IDLE_MS = 30_000;
 const START_TIMEOUT_MS = 60_000;
-/** A helper clears its schema cache when the number of schemas or their text length exceeds these limits. */
+/**
+ * A helper clears its schema cache when it exceeds one of these limits: the number of schemas, or their total text
+ * length.
+ */
 const MAX_KEPT_SCHEMAS = 1_000;
 const MAX_KEPT_LENGTH = 4 * 1024 * 1024;
 
@@ -34,7 +37,7 @@ export interface FenceParts {
     readonly timers: Pick<Timers, "after">;
   };
   readonly limits: JobLimits;
-  /** Called when the platform cannot start helper processes, so that jobs run in this process without limits. */
+  /** Called if the platform cannot start helper processes. Jobs then run in this process, without limits. */
   readonly onUnfenced?: () => void;
   /** Called when a job exceeds a time or memory limit. `party` is the owner of the job. */
   readonly onLimit?: (party: string, reason: string) => void;
@@ -81,8 +84,8 @@ export class Fence {
   }
 
   /**
-   * Runs `task` in a helper process. Throws `SchemaError` ({@link LimitError} if the job exceeds a limit) or
-   * {@link HelperError}.
+   * Runs `task` in a helper process. Throws `SchemaError` or {@link HelperError}. If the job exceeds a limit, the
+   * `SchemaError` is a {@link LimitError}.
    */
   async run(task: Task, order: Order): Promise<Message<Reply>> {
     // Retries once with a new helper process, because a helper may have been killed externally, even while it was idle.

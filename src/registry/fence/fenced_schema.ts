@@ -28,7 +28,7 @@ export class FencedSchema {
     this.#party = `subject ${options.subject ?? ""}`;
   }
 
-  /** Parses the schema and returns its basic properties. The result is cached, and so is a parse error. */
+  /** Parses the schema and returns its basic properties. Both the result and a parse error are cached. */
   facts(): Promise<SchemaFacts> {
     return this.#facts ??= this.#ask<SchemaFacts>({ kind: "facts" }).catch((error) => {
       if (!(error instanceof SchemaError)) this.#facts = null;

@@ -10,7 +10,10 @@ import { tagsIn, withEditedTags } from "./tag_edits.ts";
 import { dataEncoderOf } from "../../schemas/wire_format.ts";
 import type { Job, Message, Problem, Problems, RecordTask, Reply, Task } from "./messages.ts";
 
-/** After this much time or output, a job on records returns the items finished so far, so that other jobs can run. */
+/**
+ * The time limit and the output limit of a job on records. At either limit, the job returns the items that it has
+ * finished, so that other jobs can run.
+ */
 const TURN_MS = 20;
 const TURN_BYTES = 1024 * 1024;
 /** Limits on the size of a reply, because the parent process must read all of it. */
@@ -149,8 +152,8 @@ function workOf(task: RecordTask, schema: Schema, index: number): Work {
 }
 
 /**
- * Returns the message for an error of a job. Any error fails only that job, even a stack overflow caused by a deeply
- * nested schema.
+ * Returns the message for a job's error. An error fails only its own job. That is true even for a stack overflow caused
+ * by a deeply nested schema.
  */
 function reasonOf(error: unknown): string {
   if (error instanceof RangeError && /call stack/.test(error.message)) return "it is nested too deeply";

@@ -38,7 +38,7 @@ export type RecordTask =
   /** Encodes the item from JSON. `messages` names the Protobuf message type for each schema of the job. */
   | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
 
-/** A task that runs on the first schema of a job. A comparison compares it with the second schema. */
+/** A task that runs on the job's first schema. A comparison task compares the first schema with the second. */
 export type Task =
   | { readonly kind: "facts" | "tags" | "isSameInFull" | "incompatibilities" }
   | { readonly kind: "form"; readonly form: Form }
@@ -64,7 +64,8 @@ export interface Reply {
 }
 
 /**
- * A problem with one key or value. An "invalid" item has no result. With the other kinds, the result may be partial.
+ * A problem with one key or value. If the problem's kind is "invalid", the item has no result. For other kinds, the
+ * item may have a partial result.
  */
 export interface Problem {
   readonly kind: "invalid" | "breach" | "remark" | "limit";

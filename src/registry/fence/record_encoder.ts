@@ -9,7 +9,9 @@ import { outcomesOf } from "./record_jobs.ts";
 
 /** The schema and options for encoding a key or value. */
 export interface Writer {
-  /** The schema id to put before the data. Null writes no prefix, as programs without a registry do. */
+  /**
+   * The schema id to write before the data. If it is null, no prefix is written, as in programs that use no registry.
+   */
   readonly id: number | null;
   readonly schema: FencedSchema;
   /** The Protobuf message type to encode. Defaults to the schema's first message. */

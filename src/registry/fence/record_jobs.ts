@@ -37,7 +37,10 @@ export async function* outcomesOf(
   items: readonly Item[],
   { task, party }: { readonly task: ItemTask; readonly party: string },
 ): AsyncGenerator<readonly Outcome[]> {
-  /** The item that exceeded a limit. The helper exited then, so the outcomes of the items before it were lost. */
+  /**
+   * The item that exceeded a limit. The helper exited at that item, so the outcomes of the job's earlier items were
+   * lost.
+   */
   let stopped = null as { readonly index: number; readonly text: string } | null;
   let size = JOB_ITEMS;
   for (let done = 0; done < items.length;) {
@@ -52,8 +55,8 @@ export async function* outcomesOf(
           task,
           party,
         );
-        // Limits the next job to twice the number of items that this job completed. A job may stop early, and its
-        // remaining items must then be sent again.
+        // Limits the next job to twice the number of items that this job completed. A larger job would be wasteful if
+        // it stopped early, because its remaining items must be sent again.
         size = Math.min(JOB_ITEMS, 2 * outcomes.length);
       } catch (error) {
         if (error instanceof HelperError && task.kind === "decode") {

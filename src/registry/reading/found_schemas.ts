@@ -1,7 +1,7 @@
 /**
- * Looks up the schemas that records refer to by id, and decides whether the id is real. Any data that starts with a
- * zero byte looks like a schema id prefix. For example, the long 17,000,000 reads as schema id 1 plus three bytes of
- * data.
+ * Looks up the schemas that records refer to by id. Also decides whether an apparent id is real, because any data that
+ * starts with a zero byte looks like a schema id prefix. For example, the 64-bit integer 17,000,000 looks like schema
+ * id 1 followed by three bytes of data.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -31,7 +31,10 @@ export interface Column {
 export interface FindOptions<Found extends FoundSchema> {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly timers: Pick<Timers, "after">;
-  /** Finds the schema that a record refers to; null when it is unknown. Rejects when it cannot be read. */
+  /**
+   * Finds the schema that a record refers to. Resolves with null if the schema is unknown, and rejects if it cannot be
+   * read.
+   */
   find(name: SchemaName, column: Column): Promise<Found | null>;
   /** How long records wait for their schemas, in milliseconds. */
   readonly timeoutMs: number;
@@ -48,8 +51,8 @@ export interface Use<Found> {
   readonly found: Found;
   readonly isForeign: boolean;
   /**
-   * Set if the data may be a plain number that only looks like a schema id. Once one such value fails to decode, all
-   * such values of the topic are treated as numbers.
+   * Set if the data may be a plain number that only looks like a schema id. If one of these doubtful values fails to
+   * decode, all doubtful values of the topic are treated as numbers.
    */
   readonly doubt?: { hasNumbers: boolean };
 }
@@ -60,7 +63,7 @@ export function mayBeNumbers(name: SchemaName): string {
     "than a schema id";
 }
 
-/** How long a schema that no record uses stays cached, in milliseconds. */
+/** How long an unused schema stays cached, in milliseconds. */
 const MAX_IDLE_MS = 300_000;
 /**
  * The delay before a schema is requested again, in milliseconds. Applies to schemas that are unavailable or may have
@@ -84,8 +87,8 @@ interface Known<Found> {
   /** The time when this cache entry expires, in monotonic milliseconds. */
   readonly untilMs: number;
   /**
-   * Whether the schema's id was also seen in data that cannot be a plain number because of its size. The id is then
-   * trusted for these keys or values.
+   * Whether the schema's id was also seen in data whose size rules out a plain number. If so, the id is trusted for
+   * these keys or values.
    */
   isProven: boolean;
 }
@@ -114,8 +117,8 @@ export class FoundSchemas<Found extends FoundSchema> {
   }
 
   /**
-   * Looks up the schemas that the entries of `named` refer to. Returns a function that maps an entry and its size to
-   * the schema to decode with, or to the reason for not decoding it.
+   * Looks up the schemas for the entries of `named`. Returns a function that takes an entry and its size. That function
+   * returns the schema for decoding the entry, or the reason why the entry is not decoded.
    */
   async find(
     named: readonly (SchemaData | null)[],
@@ -169,8 +172,8 @@ export class FoundSchemas<Found extends FoundSchema> {
     try {
       result = await this.#options.find(name, column) ?? UNKNOWN;
     } catch (error) {
-      // Detects a registry error by its `code` rather than its class, because only the code is present on every path by
-      // which the error can arrive.
+      // Detects a registry error by its `code` instead of its class. The error can arrive in several ways, and only the
+      // code is present in all of them.
       const { code } = error as { readonly code?: unknown };
       if (typeof code !== "number" || code < REFUSALS || code >= OUTAGES) throw error;
       result = messageOf(error);
@@ -182,9 +185,11 @@ export class FoundSchemas<Found extends FoundSchema> {
 
 /**
  * Returns a function that decides whether the schema id in a key or value is real. A schema registered for this topic
- * is always trusted. A schema of another topic (as in copies and dead letters) is trusted if the data's size rules out
- * a plain number. Otherwise keys and primitive values stay undecoded, and record values are decoded only until one
- * fails to match the schema.
+ * is always trusted. Copied records and dead letters may use a schema of another topic. That schema is trusted if the
+ * data's size rules out a plain number.
+ *
+ * If the size does not rule that out, keys and primitive values stay undecoded. Values with a record schema are decoded
+ * until one of them fails to match the schema.
  */
 async function judgeOf<Found extends FoundSchema>(
   found: Found,

@@ -1,6 +1,6 @@
 /**
- * Converts keys and values to JSON if they were written with a schema of a registry, or if the reader has specified
- * their format.
+ * Converts keys and values to JSON. This works if they were written with a registry schema, or if the reader has
+ * specified their format.
  */
 
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -28,8 +28,8 @@ const SAMPLE = 64;
 /** The Protobuf message-index prefix that selects the first message of a schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
 /**
- * The maximum number of cached failures for records whose decoding exceeded a limit. They are cached because dashboards
- * request the same records repeatedly.
+ * The maximum number of cached decoding failures. A failure is cached if the decoding exceeded a limit, because
+ * dashboards request the same records repeatedly.
  */
 const MAX_REMEMBERED = 1_000;
 
@@ -69,7 +69,7 @@ export type ReadAs = PlainType | FencedSchema;
 
 /** Options for reading and decoding fetched records. */
 export interface Reading<Found extends FoundSchema> {
-  /** Calls `visit` for each record until it returns false. The default implementation does not pause. */
+  /** Calls `visit` for each record, and stops when `visit` returns false. The default implementation does not pause. */
   readonly walk?: (visit: (record: FetchedRecord) => boolean | Promise<boolean>) => Promise<void>;
   /** Whether the user is authorized to see a schema. By default, all schemas are visible. */
   readonly maySee?: (schema: Found) => boolean;
@@ -135,8 +135,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       const { offset, timestamp, key, value, headers } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      // Eight bytes may be a plain number instead of a schema id. Collects a larger group then, because the
-      // neighbouring records help to decide.
+      // An eight-byte key or value may be a plain number that only looks like a schema id. In that case a larger group
+      // is collected, because the neighbouring records help to decide.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
       return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
     });
@@ -250,7 +250,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
 /** Whether a record names no schema. */
 function isPlain(record: FetchedRecord): boolean {
   const { headers } = record;
-  // The first bytes decide for most records. Views of the key and value would cost more than the rest of a search.
+  // For most records, the first byte of the key and of the value is enough to decide. Creating views of the key and
+  // value would cost more than all other work of a search.
   if (record instanceof RecordCursor && headers.length === 0) {
     const { payload, keyAt, valueAt } = record;
     if (!mayNameSchema(payload[keyAt]) && !mayNameSchema(payload[valueAt])) return true;
@@ -260,8 +261,8 @@ function isPlain(record: FetchedRecord): boolean {
 }
 
 /**
- * Returns the byte ranges to try with the schema that the reader supplied. A prefix that looks like a schema id may
- * also be part of the data.
+ * Returns the byte ranges to try with the reader's schema. There may be more than one, because an apparent schema id
+ * prefix may really be part of the data.
  */
 function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
   if (named?.isInHeader) return [named.data];
@@ -280,8 +281,8 @@ async function isSameSchema(a: FencedSchema, b: FencedSchema): Promise<boolean> 
 }
 
 /**
- * Picks the successful one of two decoding attempts: with and without a schema id prefix. If both succeeded, reports
- * the data as ambiguous.
+ * Chooses between two decoding attempts, one with a schema id prefix and one without. Returns the attempt that
+ * succeeded. If both succeeded, reports the data as ambiguous.
  */
 function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Decoded<Found>): Decoded<Found> {
   if (second.problem !== null) return first;

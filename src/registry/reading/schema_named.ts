@@ -34,8 +34,8 @@ export async function findNamed(
 }
 
 /**
- * Returns the versions, in all subjects, that currently have this schema. The id alone is not enough, because ids
- * restart when the schemas topic is deleted.
+ * Returns the versions that currently have this schema, across all subjects. Comparing ids is not enough, because ids
+ * are reused after the schemas topic is deleted.
  */
 export function versionsLike(stored: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.byId(stored.id, contextOf(stored.subject)).filter(({ schema }) => schema === stored.schema);

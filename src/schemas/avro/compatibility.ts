@@ -47,8 +47,8 @@ const SENTENCES = {
 class Comparison {
   readonly found: Incompatibility[] = [];
   /**
-   * Caches the result for each pair of reader and writer. A recursive type reaches a pair that is still being checked;
-   * that pair counts as compatible until proved otherwise.
+   * Caches the result for each pair of reader and writer. A recursive type leads back to a pair whose check is still
+   * running. That pair counts as compatible until proved otherwise.
    */
   readonly #known = new Pairs<{ canRead: boolean; readonly isReported: boolean }>();
 
@@ -104,7 +104,7 @@ class Comparison {
     return this.#report("TYPE_MISMATCH", path, info);
   }
 
-  /** Whether the names match without their namespaces, or an alias of the reader is the writer's full name. */
+  /** Whether the simple names are equal, or the reader has the writer's full name as an alias. */
   #hasName(reader: NamedType, writer: NamedType, path: string | null): boolean {
     return simpleNameOf(reader.fullName) === simpleNameOf(writer.fullName) ||
       reader.aliases.includes(writer.fullName) ||
@@ -118,7 +118,7 @@ class Comparison {
     return missing.length === 0 || this.#report("MISSING_ENUM_SYMBOLS", path, `[${missing.join(", ")}]`);
   }
 
-  /** Whether the data of `writer` has a value for a field of the reader, or the field has a default. */
+  /** Whether the reader's `field` gets a value, either from the data of `writer` or from its own default. */
   #canFill(field: Field, writer: RecordType, path: string | null): boolean {
     const names = new Set([field.name, ...field.aliases]);
     const [source, second] = writer.fields.filter((one) => names.has(one.name));
@@ -136,7 +136,7 @@ class Comparison {
     return this.#report("MISSING_UNION_BRANCH", path, info);
   }
 
-  /** Records an incompatibility, unless `path` is null. Always returns false, for the caller to return. */
+  /** Records an incompatibility, unless `path` is null. Always returns false, which the caller can pass on. */
   #report(rule: keyof typeof SENTENCES, path: string | null, info: string): false {
     if (path !== null) {
       const place = path === "" ? "/" : path;

@@ -21,7 +21,7 @@ import {
 type Fields = Readonly<Record<string, unknown>>;
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-/** Attribute names that Avro reserves for some types. Avro's Java library drops them on all other types. */
+/** Attribute names that Avro reserves for certain types. On any other type, Avro's Java library drops them. */
 const RESERVED = new Set(
   ["type", "name", "namespace", "doc", "aliases", "fields", "items", "values", "size", "symbols"],
 );

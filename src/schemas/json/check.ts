@@ -1,7 +1,7 @@
 /**
- * Validates data with the library @cfworker/json-schema, and describes the errors. That library interprets a schema.
- * Ajv is not used: it generates code first, which takes almost a minute for 3,000 properties, and it handles
- * `unevaluatedItems` incorrectly.
+ * Validates data with the library @cfworker/json-schema, and describes the errors. That library interprets schemas
+ * instead of compiling them. Ajv is not used, because it needs almost a minute to compile 3,000 properties. Ajv also
+ * handles `unevaluatedItems` incorrectly.
  */
 
 import { format as formats, type OutputUnit, type Schema, validate } from "@cfworker/json-schema";
@@ -13,7 +13,7 @@ import { finderOf, unicodeSource } from "./pattern.ts";
 import { pointerSteps, quoted } from "./text.ts";
 import type { Definitions, Fields, Subschema } from "./unify.ts";
 
-/** Returns the validation error of a value, or null. Throws {@link SchemaError} if the schema cannot check it. */
+/** Returns a value's validation error, or null. Throws {@link SchemaError} if the value cannot be checked. */
 export type Check = (value: unknown) => string | null;
 
 /** The values of `format` that are validated. Any other format is treated as user-defined and ignored. */
@@ -54,8 +54,8 @@ function prepared(schema: Subschema): Subschema {
   if (typeof pattern === "string") copy["format"] = formatOf(pattern);
   if (isKnown && pattern === undefined) copy["format"] = format;
   else if (isKnown) apart.push({ format });
-  // Separates `$ref` from its sibling keywords. Otherwise the library would treat everything that the reference
-  // evaluates as evaluated in the siblings, too.
+  // Separates `$ref` from its sibling keywords. Otherwise, whatever the reference evaluates would also count as
+  // evaluated when the library checks the siblings.
   if ($ref !== undefined) apart.push({ $ref });
   if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
   return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };
@@ -68,8 +68,8 @@ function formatOf(pattern: string): string {
 }
 
 /**
- * Builds one message from the library's errors, using the most deeply nested error. Among several alternatives, the one
- * that matched deepest into the data was probably the intended one.
+ * Builds one message from the library's errors, using the most deeply nested error. If a schema has alternatives, the
+ * user probably meant the alternative that matched most deeply.
  */
 function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown): string {
   // Keeps only the root causes. In the library's list, each error is followed by the errors that caused it.

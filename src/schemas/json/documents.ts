@@ -41,7 +41,7 @@ function resolve(base: string, reference: string): string {
 
 export class Documents {
   readonly root: Place;
-  /** The referenced schemas, by the reference names under which this schema was registered. */
+  /** The referenced schemas, keyed by the reference names that were given when this schema was registered. */
   readonly #named = new Map<string, Place>();
   /** Subschemas by their URI, including the URIs of anchors. */
   readonly #identified = new Map<string, Place>();
@@ -122,8 +122,8 @@ export class Documents {
     }
     if (!isFields(schema)) return given;
     const id = schema[draft === 4 ? "id" : "$id"];
-    // Drafts before 2019 ignore an id next to a `$ref`. This code still honours the id of the root, because many
-    // schemas have both keywords there.
+    // Drafts before 2019 ignore an id next to a `$ref`. This code makes an exception for the root, because many schemas
+    // have both an id and a `$ref` there.
     const isIgnored = draft < 2019 && "$ref" in schema && !isRoot;
     const hasUri = typeof id === "string" && !id.startsWith("#") && !isIgnored;
     const place = hasUri ? { ...given, base: resolve(given.base, id).replace(/#.*/, "") } : given;

@@ -16,9 +16,9 @@ function magnitudeOf(token: string): bigint | undefined {
 }
 
 /**
- * Returns two functions. `put` replaces the large numbers in a JSON text with distinct doubles of the same order.
- * `takeBack` restores the original numbers in an error message. Returns null if the numbers are already distinct as
- * doubles.
+ * Creates substitutes for large numbers that doubles cannot tell apart. Returns null if no substitutes are needed.
+ * `put` replaces the large numbers in a JSON text with distinct doubles that sort in the same order. `takeBack`
+ * restores the original numbers in an error message.
  */
 export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   if (!/\d{16}/.test(json)) return null;

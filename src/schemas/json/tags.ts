@@ -1,6 +1,6 @@
 /**
- * Reads and edits tags in JSON Schema. A tag's path has one segment per nesting level. For example,
- * `object.items.array.object.price` is the property "price" of the objects in the array "items".
+ * Reads and edits tags in JSON Schema. A tag's path has one segment per nesting level. For example, if the array
+ * "items" holds objects, the path of their property "price" is `object.items.array.object.price`.
  */
 
 import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
@@ -37,8 +37,8 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
   for (const keyword of COMBINATIONS) {
     const parts = schema[keyword];
     if (!Array.isArray(parts)) continue;
-    // Numbers the subschemas after sorting them by kind, as clients do. Equivalent schemas may list them in different
-    // orders.
+    // Sorts the subschemas by kind before numbering them, as clients do. Sorting is needed because equivalent schemas
+    // may list their subschemas in different orders.
     parts.toSorted((a, b) => compareTexts(kindOf(a), kindOf(b))).forEach((part, index) =>
       visit(part, `${path}${keyword.toLowerCase()}.${index}.`, [], edit)
     );
@@ -47,7 +47,7 @@ function visit(schema: unknown, path: string, names: readonly EntityName[], edit
 
 const COMBINATIONS = ["anyOf", "allOf", "oneOf"];
 
-/** Returns the main kind of a schema, under the name that clients use to sort subschemas. */
+/** Returns the main kind of a schema. The result is the name by which clients sort subschemas. */
 function kindOf(schema: unknown): string {
   if (!isFields(schema)) return "empty";
   if (schema["$ref"] !== undefined) return "reference";

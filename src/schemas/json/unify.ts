@@ -1,6 +1,6 @@
 /**
- * Converts all drafts to one form, which validation and comparison use. This form has only the keywords of draft
- * 2020-12, their values are validated, and each reference points to a definition in the same schema.
+ * Converts schemas of all drafts to one form, for validation and comparison. This form uses only keywords of draft
+ * 2020-12. All keyword values are validated, and each reference points to a definition in the same schema.
  */
 
 import { isFields } from "../../core/text/exact_json.ts";

@@ -87,7 +87,7 @@ class Comparison {
     this.#messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
-  /** Checks that the writer cannot set two fields of one of the reader's oneofs, because the reader keeps only one. */
+  /** Checks that the writer cannot set two fields that share a oneof in the reader. The reader would lose one. */
   #oneofs(path: string, reader: DescMessage, writer: DescMessage): void {
     const writers = byNumber(writer);
     for (const oneof of reader.oneofs) {

@@ -1,7 +1,7 @@
 /**
  * Encodes and parses Protobuf record data in the format of Confluent's serializers: the message indexes, then the
- * message. The indexes locate the message type in the schema, from the outermost enclosing type inwards. A single 0
- * means the first type.
+ * message. The indexes are the path to the message type in the schema, starting at the outermost enclosing type. A
+ * single 0 means the first type.
  */
 
 import { type DescFile, type DescMessage, fromJson, type Registry, toBinary } from "@bufbuild/protobuf";
@@ -71,8 +71,8 @@ function messageAt(file: DescFile, path: readonly number[]): DescMessage {
 }
 
 /**
- * Finds the message type at a client's index. Clients never send a map entry type. So an index that points to one means
- * that the client counts map entries differently, and the index is applied to the other types only.
+ * Finds the message type at an index that a client sent. Clients never send a map entry type. If the index points to
+ * one, the client must count map entries differently. The index is then applied to a list without the map entries.
  */
 function messageFor(index: number, messages: readonly DescriptorProto[]): DescriptorProto | undefined {
   if (messages[index]?.options?.mapEntry !== true) return messages[index];

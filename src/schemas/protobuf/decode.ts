@@ -1,7 +1,7 @@
 /**
- * Converts Protobuf's binary encoding to its JSON mapping, using only the low-level wire reader of the Protobuf
- * library. The library's `fromBinary` misreads a field with an unexpected wire type, and its `toJson` rejects a whole
- * message if one field has no JSON form. Both are also slower, so they are used only for rare types.
+ * Converts Protobuf's binary encoding to its JSON mapping, with the Protobuf library's low-level wire reader. The
+ * library's `fromBinary` misreads a field with an unexpected wire type. Its `toJson` rejects a whole message if one
+ * field has no JSON form. Both functions are also slower, so only rare types use them.
  */
 
 import {
@@ -113,7 +113,7 @@ function writeMessage(type: DescMessage, ranges: Ranges): void {
   else writeFields(layout.fields, found);
 }
 
-/** Returns the byte ranges of each field, by field index. In a oneof, only the last member is kept. */
+/** Returns the byte ranges of each field, by field index. For a oneof, keeps only the field that came last. */
 function findFields({ fields, indexByNumber }: Layout, ranges: Ranges): readonly (Ranges | undefined)[] {
   const found = new Array<Range[] | undefined>(fields.length);
   for (const { from, to } of ranges) {
@@ -231,7 +231,7 @@ function writeMap(entry: Layout, ranges: Ranges = []): void {
   enclose(start, "{}");
 }
 
-/** Writes one value as JSON: the last occurrence of a repeated scalar, or the zero value of a missing one. */
+/** Writes one value as JSON. If a scalar occurs twice, the last one wins. A missing scalar gets its zero value. */
 function writeValue(
   { message, scalar, enum: symbols, read, isStrictText }: Field,
   ranges: Ranges = [],
@@ -252,7 +252,7 @@ function writeValue(
   } else output.json(`"${value}"`);
 }
 
-/** Writes a `google.protobuf.Any` as JSON. Its value is written as base64 if the schema does not import its type. */
+/** Writes a `google.protobuf.Any` as JSON. If the schema does not import the value's type, writes base64. */
 function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   const url = decodeUtf8(bytes, name.from, name.to);
   if (url === "" && from === to) return output.json("{}");

@@ -21,12 +21,12 @@ import { printFile } from "./text/print.ts";
 
 /** The file name given to the main schema, which has no import path. */
 const MAIN = "default";
-/** Matches a schema that is sent as a base64 descriptor. The text of a .proto file always has other characters. */
+/** Matches a schema that is sent as a base64 descriptor. A .proto text always contains non-base64 characters. */
 const BASE64 = /^[A-Za-z\d+/]{4}[A-Za-z\d+/\s]*(?:=+\s*)?$/;
 
 export interface LinkedFile {
   readonly canonical: string;
-  /** The linked descriptor. Its type names are fully qualified, and its options are both text and interpreted. */
+  /** The linked descriptor, with fully qualified type names. It holds options in both text and interpreted form. */
   readonly descriptor: DescFile;
   readonly flaw: string | null;
 }

@@ -18,9 +18,9 @@ const NUMBER = /^(?!0[xob])\S+$/i;
 const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
 
 /**
- * Converts a result of `parseExact` in place into input for `fromJson`. `type` is undefined for scalars and unknown
- * fields. Throws {@link SchemaError} for a value that `fromJson` would silently change; `fromJson` reports all other
- * errors.
+ * Prepares a result of `parseExact` for `fromJson`, by modifying it in place. `type` is undefined for scalars and
+ * unknown fields. Throws {@link SchemaError} for a value that `fromJson` would silently change. `fromJson` itself
+ * reports all other errors.
  */
 export function preparedJson(value: unknown, type: DescMessage | undefined, types: Registry): JsonValue {
   const typeName = type?.typeName ?? "";
@@ -45,8 +45,8 @@ function preparedField(value: unknown, field: Field | undefined, types: Registry
 }
 
 /**
- * Prepares the JSON of an `Any`. It normally holds the fields of its message directly, but a well-known type with a
- * special JSON form is in `value`.
+ * Prepares the JSON of an `Any`. The fields of its message are normally directly in that JSON object. A well-known type
+ * with a special JSON form is in the field `value` instead.
  */
 function preparedAny(any: Readonly<Record<string, unknown>>, types: Registry): JsonValue {
   const url = any["@type"];

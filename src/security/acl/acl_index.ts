@@ -10,7 +10,7 @@ export interface IndexedAcl extends Acl {
   readonly hosts: HostPattern;
 }
 
-/** A cache of parsed ACLs, because most ACLs stay the same when some change. */
+/** A cache of parsed ACLs. It helps because a change usually leaves most ACLs untouched. */
 const read = new WeakMap<Acl, IndexedAcl>();
 
 function indexedOf(acl: Acl): IndexedAcl {
@@ -22,7 +22,10 @@ function indexedOf(acl: Acl): IndexedAcl {
 interface TypeIndex {
   readonly literal: Map<string, IndexedAcl[]>;
   readonly prefixed: Map<string, IndexedAcl[]>;
-  /** The distinct lengths of all ACL prefixes. A look-up needs to try only the name's prefixes of these lengths. */
+  /**
+   * The distinct lengths of all ACL prefixes. A look-up cuts the resource name to each of these lengths, and need not
+   * try other prefixes.
+   */
   readonly prefixLengths: Set<number>;
 }
 

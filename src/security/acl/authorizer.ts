@@ -40,8 +40,8 @@ interface Subject {
 }
 
 /**
- * For each operation, the other operations that imply it. For example, an ACL that allows READ also allows DESCRIBE. A
- * DENY ACL implies nothing.
+ * For each operation, the other operations that imply it. For example, an ACL that allows READ also allows DESCRIBE.
+ * This applies only to ALLOW ACLs, not to DENY ACLs.
  */
 const implied: Readonly<Record<number, readonly number[]>> = {
   [Op.DESCRIBE]: [Op.READ, Op.WRITE, Op.DELETE, Op.ALTER],
@@ -132,7 +132,7 @@ export class Authorizer {
 
   #decide(subject: Subject, { resourceType, operation }: Right, name: string): boolean {
     const acls = this.#acl.about(resourceType, name);
-    // The default applies only if the resource has no ACLs at all, not even for other principals.
+    // The default applies only if the resource has no ACLs for any principal.
     if (acls.length === 0) return this.#rules.allowsUnruled;
     return decidingAcl(acls.filter((acl) => isFor(acl, subject)), operation)?.permissionType ===
       PermissionType.ALLOW;
@@ -169,8 +169,8 @@ function isFor(acl: IndexedAcl, { principal, host }: Subject): boolean {
 }
 
 /**
- * Picks the deciding ACL for an operation from the ACLs of one client and resource. A deny takes precedence over an
- * allow.
+ * Picks the ACL that decides on an operation. `acls` are the ACLs that match one client and one resource. A DENY ACL
+ * takes precedence over an ALLOW ACL.
  */
 export function decidingAcl<A extends Acl>(acls: readonly A[], operation: number): A | undefined {
   const isDenial = (acl: A) => acl.permissionType === PermissionType.DENY;

@@ -28,8 +28,8 @@ export function matchesFilter(acl: Acl, filter: AclFilter): boolean {
 }
 
 /**
- * Searches one set of ACLs efficiently with many filters. Indexes by resource name and principal let each filter check
- * only its candidates.
+ * Applies many filters to one set of ACLs efficiently. The ACLs are indexed by resource name and by principal, so each
+ * filter checks only the ACLs that could match.
  */
 export class AclSearch<A extends Acl> {
   readonly #all: readonly A[];

@@ -1,6 +1,6 @@
 /**
- * Creates a certificate authority and certificates signed by it, for clusters that have none of their own. Keys use the
- * curve P-256, because every client supports it and its handshake is much cheaper than with RSA.
+ * Creates a certificate authority, and certificates that it signs, for clusters that have no certificates yet. Keys use
+ * the curve P-256. Every client supports this curve, and it makes the handshake much cheaper than RSA does.
  */
 
 import "reflect-metadata";

@@ -1,6 +1,6 @@
 /**
- * Reads Java's JKS key stores. A store is a sequence of keys and certificates, followed by a SHA-1 of the password and
- * all content. Keys are encrypted with a stream of SHA-1 digests that starts with a salt.
+ * Reads Java's JKS key stores. A store is a sequence of keys and certificates. It ends with a SHA-1 digest that covers
+ * the password and all content. Keys are encrypted with a keystream of SHA-1 digests, which is seeded with a salt.
  */
 
 import { createHash } from "node:crypto";

@@ -15,8 +15,9 @@ export interface StoreContent {
   readonly keys: readonly string[];
   readonly certificates: readonly string[];
   /**
-   * The certificates that Java would trust in this store: the entries marked as trusted, plus each private key's own
-   * certificate (not its issuers). Omitted if no entry is marked as trusted; all certificates are then trusted.
+   * The certificates that Java would trust in this store. These are the entries marked as trusted, plus the certificate
+   * of each private key, without its issuers. If no entry is marked as trusted, this field is omitted and all
+   * certificates are trusted.
    */
   readonly trusted?: readonly string[];
 }
@@ -28,7 +29,10 @@ export interface StorePasswords {
   readonly key: string | null;
 }
 
-/** An unencrypted private key, and its certificate followed by those of its issuers. */
+/**
+ * An unencrypted private key and its certificate chain. The chain starts with the key's certificate, followed by the
+ * issuers' certificates.
+ */
 export interface KeyWithChain {
   readonly key: string;
   readonly chain: string;

@@ -70,8 +70,8 @@ export class RateMeters extends Meters<SampledRate> {
   }
 
   /**
-   * Returns the largest amount that a client can use at once without being throttled for longer than all quota windows
-   * together.
+   * Returns the largest amount that a client may use at once. A larger amount could throttle the client for longer than
+   * the total length of the quota windows.
    */
   most(client: MeasuredClient): number {
     const found = this.find(client);

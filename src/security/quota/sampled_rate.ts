@@ -32,8 +32,8 @@ export class SampledRate {
   }
 
   /**
-   * How long the client must be idle until the rate drops to `limit` per second, in milliseconds. Returns 0 if the rate
-   * is already within the limit.
+   * Returns how long the client must be idle, in milliseconds, for its rate to drop to `limit` per second. Returns 0 if
+   * the rate is already within the limit.
    */
   waitMs(limit: number, nowMs: number): number {
     this.#forget(nowMs);

@@ -18,8 +18,8 @@ import { fromBase64, parseServerFirst, saslName, toBase64 } from "./scram/scram_
 /** The client's side of one SASL exchange in progress. */
 export interface ClientExchange {
   /**
-   * Takes the server's last token (null at the start) and returns the client's next token, or null when the login is
-   * complete. Throws or rejects with an `Error` if the server's message or signature is invalid.
+   * Takes the server's last token, which is null in the first call. Returns the client's next token, or null when the
+   * login is complete. Throws or rejects with an `Error` if the server's message or signature is invalid.
    */
   step(said: Uint8Array | null): Uint8Array | null | Promise<Uint8Array | null>;
 }

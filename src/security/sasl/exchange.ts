@@ -8,7 +8,7 @@ import type { Principal } from "../principal.ts";
 /** An authenticated client. */
 export interface SaslLogin {
   readonly principal: Principal;
-  /** When the credentials expire, in Unix milliseconds; null for never. */
+  /** The expiry time of the credentials, in Unix milliseconds. Null if they never expire. */
   readonly expiresAtMs: number | null;
 }
 
@@ -30,7 +30,7 @@ export type SaslStep =
 
 /** The server side of one login. */
 export interface SaslExchange {
-  /** Handles the client's next token, whose bytes are reused after the call. Never throws or rejects. */
+  /** Handles the client's next token. The token's buffer is reused after the call. Never throws or rejects. */
   step(token: Uint8Array): SaslStep | Promise<SaslStep>;
 }
 

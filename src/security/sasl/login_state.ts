@@ -7,8 +7,9 @@ import { principalText } from "../principal.ts";
 import type { SaslLogin, SaslStep } from "./exchange.ts";
 
 /**
- * The phase of the login. "greeting": only one ApiVersions and SaslHandshake are allowed; "handshake": only
- * SaslHandshake; "exchange": SASL tokens; "open": the client is authenticated; "closed": it was refused.
+ * The phase of the login. In "greeting", the client may send SaslHandshake or a single ApiVersions request. In
+ * "handshake", it may send only SaslHandshake. In "exchange", it sends SASL tokens. "open" means that the client is
+ * authenticated, and "closed" means that it was rejected.
  */
 export type LoginPhase = "greeting" | "handshake" | "exchange" | "open" | "closed";
 
@@ -20,7 +21,7 @@ export interface LoginState {
   readonly isBare: boolean;
   /** The last successful login; null before the first. The next login must have the same principal. */
   readonly login: SaslLogin | null;
-  /** When the client must re-authenticate, in monotonic milliseconds; null for never. */
+  /** The time by which the client must re-authenticate, in monotonic milliseconds. Null if it never has to. */
   readonly endsMs: number | null;
   /** When the client last started to re-authenticate. */
   readonly againMs: number | null;
@@ -72,8 +73,8 @@ export type LoginEffect =
   /** Pass the client's token to the SASL mechanism. */
   | { readonly type: "evaluate" }
   /**
-   * Respond with a token. `sessionMs` is the lifetime of the session; 0 means that it never expires or that the client
-   * is not authenticated yet.
+   * Respond with a token. `sessionMs` is the lifetime of the session. It is 0 if the session never expires, or if the
+   * client is not authenticated yet.
    */
   | { readonly type: "answer"; readonly token: Uint8Array; readonly sessionMs: number }
   /** Respond that the request is not allowed in this phase, but keep the connection open. */

@@ -67,8 +67,8 @@ export class Access {
   }
 
   /**
-   * Returns the inputs of this client's authorization decisions: the ACLs, its principal and its host. Callers may
-   * cache a decision until one of these changes.
+   * Returns the values on which authorization decisions for this client depend: the ACLs, the principal and the host.
+   * Callers may cache a decision until one of these values changes.
    */
   basisOf({ connection }: Asker): readonly unknown[] {
     return this.#authorizer === null
@@ -108,7 +108,8 @@ export class Access {
   }
 
   /**
-   * Returns a guard for {@link handler} that rejects a client unless it has `right` or one of `others` on the cluster.
+   * Returns a guard for {@link handler}. The guard rejects a client that has neither `right` nor any of `others` on the
+   * cluster.
    */
   onCluster(right: Right, ...others: readonly Right[]): Guard {
     return (context) => {

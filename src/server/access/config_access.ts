@@ -9,14 +9,14 @@ type Operation = "DESCRIBE_CONFIGS" | "ALTER_CONFIGS";
 /** The authorization error. */
 interface ConfigsError {
   readonly errorCode: number;
-  /** The error message, exactly as Kafka words it, because scripts match on it. */
+  /** The error message. It has exactly Kafka's wording, because scripts depend on that text. */
   readonly errorMessage: string;
 }
 
 interface Need {
   readonly rights: Readonly<Record<Operation, Right>>;
   readonly error: ConfigsError;
-  /** Whether the permission is needed on the named resource; otherwise on the cluster. */
+  /** Whether the permission is needed on the named resource. If false, it is needed on the cluster. */
   readonly isNamed: boolean;
 }
 

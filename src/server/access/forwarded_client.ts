@@ -1,7 +1,6 @@
 /**
- * The identity of the original client of a request that a broker forwards to the controller (KIP-590). The envelope
- * contains the client's principal and address, so that the controller checks the client's permissions, not the
- * broker's.
+ * Identifies the original client when a broker forwards a request to the controller (KIP-590). The envelope contains
+ * the client's principal and address, so that the controller checks the client's permissions instead of the broker's.
  */
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";

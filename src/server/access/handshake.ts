@@ -14,15 +14,15 @@ import type { Principal } from "../../security/principal.ts";
 const TIMEOUT_MS = 60_000;
 
 /**
- * Returns the principal for a client's certificate, or null for an unknown client. The certificate is null when the
- * client has none.
+ * Returns the principal for a client's certificate, or null for an unknown client. `certificate` is null if the client
+ * presented no certificate.
  */
 export type NameCertificate = (certificate: Uint8Array | null) => Principal | null;
 
 /**
  * Waits for the TLS handshake and returns the principal of the client's certificate. Returns null if `options.name` is
- * null, which means that a SASL login follows. Rejects with `NetworkError`, whose code is "tls" if the client caused
- * the failure.
+ * null, because a SASL login then follows. Rejects with `NetworkError` if the handshake fails. The error's code is
+ * "tls" if the client caused the failure.
  */
 export async function shakeHands(
   stream: Connection,

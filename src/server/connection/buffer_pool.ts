@@ -20,8 +20,8 @@ export class BufferPool {
   readonly #writers: ByteWriter[] = [];
   #writerBytes = 0;
   /**
-   * The lowest numbers of free buffers and writers since the last {@link trim}. That many stayed unused for the whole
-   * period, so the next trim frees them.
+   * The lowest number of free buffers, and of free writers, since the last {@link trim}. These buffers and writers were
+   * never needed in that period, so the next trim frees them.
    */
   #unneededBuffers = 0;
   #unneededWriters = 0;

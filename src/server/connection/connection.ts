@@ -27,7 +27,7 @@ import { type PendingResponse, ResponseQueue, type ResponseTools } from "./respo
 
 /** How many requests may be in progress while the client has unread responses. */
 const MAX_IN_FLIGHT_UNREAD = 4;
-/** How long closing a connection is delayed for a login that is still in progress, in milliseconds. */
+/** The maximum time that a closing connection waits for a login in progress, in milliseconds. */
 const LOGIN_GRACE_MS = 500;
 
 /** The reason why the next request of a connection has to wait. */
@@ -82,7 +82,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly gate: LoginGate | null;
   readonly activity: ConnectionActivity;
   closed = false;
-  /** Whether the connection closes once the requests already received have their responses. */
+  /** Whether the connection will close after it has responded to the requests already received. */
   isDraining = false;
   readonly #stream: Connection;
   readonly #shared: ConnectionShared;
@@ -98,7 +98,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   #awaitedKey = -1;
   /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
-  /** Set when the next request has waited in the login queue or the fairness queue and may now start. */
+  /**
+   * Set when the next request has finished waiting and may start. The value names the queue in which it waited: the
+   * login queue or the fairness queue.
+   */
   #granted: "login" | "turn" | null = null;
   /** Whether the client has yet to log in. */
   #isLoggingIn: boolean;
@@ -107,8 +110,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Whether to close as soon as the client has logged in. */
   #closesAfterLogin = false;
   /**
-   * The number of handlers that still read the current request's bytes, and whether its frame must be dropped when they
-   * finish.
+   * The number of handlers that are still reading the current request's bytes. The next field says whether the
+   * request's frame must be dropped when they finish.
    */
   #requestReaders = 0;
   #isDropLate = false;
@@ -161,7 +164,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
 
   /**
    * Starts the requests that have arrived. Returns false if the next request must wait; {@link room} then resolves when
-   * it may start. Flushes finished responses, unless `isLast` is false because more frames follow immediately.
+   * that request may start. Also flushes finished responses if `isLast` is true. Pass false for `isLast` if more frames
+   * follow immediately.
    */
   handleFrames(isLast = true): boolean {
     if (this.#isDropLate && !this.closed) {
@@ -282,9 +286,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Handles an error from a request handler. Returns true, after logging it, if the connection stays open. Returns
-   * false for an invalid request or a failed login, as in Kafka. Also returns false while the server is stopping: a
-   * disconnected client tries another broker, whereas it would treat an error code as final.
+   * Handles an error from a request handler, and returns whether the connection stays open. If it stays open, the error
+   * is logged. An invalid request or a failed login closes the connection, as in Kafka. While the server is stopping,
+   * every error closes the connection. The client then tries another broker, whereas it would treat an error code as
+   * final.
    */
   survives(error: unknown, api: Api): boolean {
     if (error instanceof DecodeError || this.isDraining || this.gate?.isUnderWay === true) return false;
@@ -310,8 +315,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Signals that the wait reason `obstacle` no longer applies. If the reader was waiting for that reason, it wakes up
-   * and checks the other reasons again.
+   * Signals that `obstacle` no longer blocks the next request. If the reader was waiting because of this obstacle, it
+   * wakes up and checks for other obstacles.
    */
   #end(obstacle: Obstacle): void {
     if (this.#obstacle !== obstacle) return;
@@ -365,8 +370,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Closes once all received requests have their responses. A login in progress may finish first, because kafkajs
-   * treats a close during the login as a wrong password and never retries.
+   * Closes the connection after responding to all received requests. A login in progress is allowed to finish first.
+   * Otherwise kafkajs would treat the close as a wrong password and never retry.
    */
   drain(): void {
     if (this.gate?.isUnderWay === true && !this.#closesAfterLogin) {
@@ -402,7 +407,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#closeTasks.clear();
   }
 
-  /** False while a listener with logins waits for the client's first login. */
+  /**
+   * Whether the client is logged in. False only if the listener requires a login and the first login has not happened
+   * yet.
+   */
   get isLoggedIn(): boolean {
     return this.gate === null || this.principal !== ANONYMOUS;
   }
@@ -417,7 +425,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return this.#responses.isWriting;
   }
 
-  /** When bytes last came in or went out, in monotonic milliseconds. */
+  /** The time at which bytes were last received or sent, in monotonic milliseconds. */
   get lastActiveMs(): number {
     return this.#times.lastActiveMs;
   }

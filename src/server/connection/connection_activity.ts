@@ -1,6 +1,9 @@
-/** The self-description and the traffic of one client connection, for the list of open connections. */
+/**
+ * Records how a client describes itself, and the traffic of its connection. The list of open connections shows this
+ * data.
+ */
 export class ConnectionActivity {
-  /** When the connection was accepted, in monotonic milliseconds. */
+  /** The time at which the connection was accepted, in monotonic milliseconds. */
   readonly openedMs: number;
   /** The client id in the last request. */
   clientId: string | null = null;

@@ -5,8 +5,8 @@
 export interface ConnectionTimes {
   /** A cached clock reading from the current iteration of the event loop. */
   nowMs: number;
-  /** When the bytes that are being handled came in. */
+  /** The time at which the bytes now being handled were received. */
   receivedMs: number;
-  /** When bytes last came in or went out. */
+  /** The time at which bytes were last received or sent. */
   lastActiveMs: number;
 }

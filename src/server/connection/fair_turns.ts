@@ -1,8 +1,10 @@
 /**
  * Shares the event loop fairly between connections. A "turn" is one iteration of the loop. If a turn takes too long,
- * the remaining connections are queued for later turns, so that hundreds of large requests do not delay one small
- * request. Small requests from clients that have read their responses have priority over large requests, new clients
- * and slow readers. Each turn also serves at least one low-priority connection, to prevent starvation.
+ * the remaining connections are queued for later turns. This keeps hundreds of large requests from delaying one small
+ * request.
+ *
+ * A small request has high priority if its client has read all earlier responses. Large requests, new clients and slow
+ * readers have low priority. Each turn serves at least one low-priority connection, to prevent starvation.
  */
 
 import { Deque } from "../../core/collections/deque.ts";
@@ -18,8 +20,8 @@ const CHECK_INTERVAL_MS = 3;
 /** The minimum number of connections served per iteration of the event loop, even if that exceeds the time budget. */
 const MIN_CONNECTIONS_PER_TURN = 8;
 /**
- * After a slow iteration of the event loop, each following iteration wakes fewer connections: the number served in the
- * slow iteration, divided by this value.
+ * After a slow iteration of the event loop, each following iteration wakes only a fraction of the connections. It wakes
+ * as many as the slow iteration served, divided by this value.
  */
 const TURN_FRACTION = 4;
 
@@ -39,8 +41,9 @@ export class FairTurns {
   }
 
   /**
-   * Whether a connection may be served at `nowMs`. If not, it is queued and `wake` is called later. `isFirst` selects
-   * the high-priority queue, for a small request from a known client that has read all its responses.
+   * Whether a connection may be served at `nowMs`. If not, the connection is queued and `wake` is called later.
+   * `isFirst` selects the high-priority queue. That queue is for small requests from known clients that have read all
+   * their responses.
    */
   mayServe(nowMs: number, isFirst: boolean, wake: () => void): boolean {
     if (!this.#isCounting) {

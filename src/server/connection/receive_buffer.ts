@@ -1,8 +1,10 @@
 /**
- * The bytes that a connection has received and not yet handled. A frame is an int32 length and that many bytes. The
- * buffer is reused for every read. For a large frame, it grows only after part of the frame has arrived, so that a
- * length alone never causes a large allocation. It shrinks afterwards. Some networks deliver chunks in their own memory
- * ({@link ReceiveBuffer.accept}). Frames are then read in place; only a frame that spans two chunks is copied.
+ * The bytes that a connection has received and not yet handled. A frame is an int32 length, followed by that many
+ * bytes. The buffer is reused for every read. It grows for a large frame and shrinks afterwards. It grows only after
+ * part of the frame has arrived, so that a length field alone never causes a large allocation.
+ *
+ * Some networks deliver chunks in their own memory ({@link ReceiveBuffer.accept}). Frames are then read in place; only
+ * a frame that spans two chunks is copied.
  */
 
 import { ByteReader } from "../../core/bytes/bytes.ts";
@@ -14,18 +16,21 @@ import { BufferPool } from "./buffer_pool.ts";
 const INITIAL_BYTES = 4096;
 /** The size to which a larger receive buffer shrinks when traffic is light, in bytes. */
 const NORMAL_BYTES = 64 * 1024;
-/** The buffer size, in bytes, while a client sends faster than the buffer is emptied. It allows fewer, larger reads. */
+/**
+ * The buffer size for a busy client, in bytes. A client is busy while it sends faster than the buffer is emptied. This
+ * size allows fewer, larger reads.
+ */
 const BUSY_BYTES = 512 * 1024;
 /**
- * The largest allocation, in bytes, that a frame's length field alone can cause. The full buffer for a larger frame is
- * allocated only after half this many bytes have arrived.
+ * The largest allocation, in bytes, that a frame's length field alone can cause. A larger frame gets its full buffer
+ * only when its received bytes reach half of this limit.
  */
 const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
 /** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
 export const COPIED_BYTES = 2048;
 /**
- * The fill byte with which tests overwrite handled requests, to detect later use. It reads as a negative length and as
- * invalid UTF-8.
+ * Tests overwrite handled requests with this byte, to detect any later use of them. Decoding these bytes gives a
+ * negative length or invalid UTF-8.
  */
 const OVERWRITTEN = 0xdb;
 const EMPTY = new Uint8Array(0);
@@ -65,8 +70,8 @@ export class ReceiveBuffer {
 
   /**
    * Takes ownership of a chunk from the network, and consumes its bytes starting at `from`. Returns the number of bytes
-   * consumed: all of them, or only those that complete a partial frame. Call it again for the rest after
-   * {@link nextFrame} has returned false.
+   * consumed. The method may stop early, once it has completed a partial frame. In that case, call it again for the
+   * rest, after {@link nextFrame} has returned false.
    */
   accept(chunk: Uint8Array<ArrayBuffer>, from = 0): number {
     const held = this.#to - this.#from;
@@ -89,10 +94,12 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Switches from a network chunk back to the reusable buffer, and copies the unhandled bytes there, so that the large
-   * chunk can be freed. `isHeldBack` means that reading is paused, so no space is reserved for the rest of the frame.
-   * If reading is paused and most of the chunk is unhandled, the chunk becomes the reusable buffer instead, and the
-   * result is true.
+   * Switches from a network chunk back to the reusable buffer, so that the large chunk can be freed. The unhandled
+   * bytes are copied to that buffer. `isHeldBack` means that reading is paused, so no space is reserved for the rest of
+   * the frame.
+   *
+   * If reading is paused and most of the chunk is unhandled, nothing is copied. The chunk itself then becomes the
+   * reusable buffer. Only in this case does the method return true.
    */
   leaveChunk(isHeldBack = false): boolean {
     if (this.#own === null) return false;
@@ -115,8 +122,8 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Returns the current buffer for later reuse. An oversized buffer goes back to the pool instead, and an empty buffer
-   * is returned.
+   * Returns the current buffer, so that it can be reused later. If the buffer is oversized, releases it to the pool and
+   * returns an empty buffer instead.
    */
   #spare(): Uint8Array<ArrayBuffer> {
     if (this.bytes.length <= NORMAL_BYTES) return this.bytes;
@@ -236,8 +243,8 @@ export class ReceiveBuffer {
 }
 
 /**
- * Detects from the first four bytes that the client uses another protocol, and names it. Returns an empty string if
- * none is detected.
+ * Returns the name of the other protocol that a client uses by mistake, judging by the first four bytes. Returns an
+ * empty string if no other protocol is detected.
  */
 function otherProtocol(length: number): string {
   // These first bytes start a handshake record of TLS 1.0 to 1.3.

@@ -65,7 +65,10 @@ export class RequestReader implements Sender {
   /** The memory reservation for the request being received; null for a small request, which needs none. */
   #claim: MemoryClaim | null = null;
   #whenClaimed: (() => void) | undefined;
-  /** When reading last resumed, in monotonic milliseconds; Infinity while the connection has paused the reader. */
+  /**
+   * The time at which reading last resumed, in monotonic milliseconds. Infinity while the connection has paused the
+   * reader.
+   */
   #readsSinceMs = -Infinity;
 
   constructor(
@@ -192,8 +195,8 @@ export class RequestReader implements Sender {
       this.#onFilled(count);
       if (!this.#handler.handleFrames()) yield this.#handleRest();
       if (this.#lacksMemory()) yield this.#memory();
-      // Yields to the event loop only for very large requests. Ordinary requests arrive in one piece, and on Bun a
-      // yield would delay the following chunks to the next iteration.
+      // Yields to the event loop only for very large requests. Ordinary requests arrive in one piece and need no yield.
+      // On Bun, a yield would delay the following chunks until the next iteration.
       if (this.#received.missingBytes > MAX_READ_BYTES) yield;
     }
   }

@@ -20,7 +20,7 @@ import type { UnsentAnswer, UnsentAnswers } from "../limits/unsent_answers.ts";
 /** Responses are written together up to about this size, in bytes. */
 const COALESCED_BYTES = 256 * 1024;
 
-/** A request in progress, and later its response. */
+/** The state of a request in progress. Once the handler has finished, it also holds the response. */
 export interface PendingResponse extends Omit<Dispatched, "result">, RequestTimes {
   readonly stats: ApiStats;
   readyMs: number;
@@ -92,7 +92,10 @@ export class ResponseQueue {
     else this.flush();
   }
 
-  /** Requests that waited for the same event complete together, so defer the flush and send them in one write. */
+  /**
+   * Defers the flush, so that several responses can go out in one write. Requests that waited for the same event
+   * complete together.
+   */
   async #flushSoon(): Promise<void> {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;

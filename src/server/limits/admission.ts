@@ -1,15 +1,15 @@
 /**
  * Decides which connections a server accepts when it reaches its limits. Other brokers may still connect, because
- * replicas would fall out of sync if they could not fetch. To recognize brokers, the server lets a few connections
- * above the limits send their first request.
+ * replicas would fall out of sync if they could not fetch. A broker is recognized by its first request. So the server
+ * accepts a few connections beyond the limits, and lets them send that request.
  */
 
 import type { ByteReader } from "../../core/bytes/bytes.ts";
 import { canonicalHost } from "../../security/acl/hosts.ts";
 
-/** How many connections above the limits are reserved for brokers. */
+/** The number of extra connections, beyond the limits, that are reserved for brokers. */
 const RESERVED_FOR_BROKERS = 64;
-/** How long a connection above the limits may take to send its first request, in milliseconds. */
+/** The time that a connection beyond the limits has to send its first request, in milliseconds. */
 export const FIRST_REQUEST_TIMEOUT_MS = 2_000;
 
 /** The current limits on the number of connections. */

@@ -1,7 +1,7 @@
 /**
  * Enforces the quotas of clients for produce, fetch and request time. The response is sent immediately and contains the
- * throttle time. During that time the server reads nothing from the connection, whether or not the client pauses
- * (KIP-219).
+ * throttle time. During that time, the server reads nothing from the connection. So the quota also works if the client
+ * ignores the throttle time (KIP-219).
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";

@@ -59,8 +59,8 @@ export class ConnectionQuota {
   }
 
   /**
-   * Counts a new connection. Returns 0 if it is within the quota. Otherwise returns the delay, in milliseconds, after
-   * which the caller must close it.
+   * Counts a new connection. Returns 0 if it is within the quota. Otherwise returns a delay in milliseconds; the caller
+   * must close the connection after that delay.
    */
   take(host: string, nowMs: number): number {
     if (this.#limits.size === 0) return 0;

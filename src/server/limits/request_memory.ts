@@ -1,8 +1,8 @@
 /**
- * Limits the memory of large requests while they are being received (`queued.max.request.bytes`). Above the limit, a
- * new request is not read until others are done; smaller requests are admitted sooner. While requests wait, clients
- * that stall in the middle of a request are disconnected. Requests of ordinary size have a separate share of the
- * memory, so they never wait for very large requests.
+ * Limits the memory that large requests use while they are being received (`queued.max.request.bytes`). Above the
+ * limit, a new request is not read until other requests are done. Smaller requests are admitted sooner than larger
+ * ones. While requests are waiting for memory, a client that stalls in the middle of a request is disconnected.
+ * Requests of ordinary size have a separate share of the memory, so they never wait for very large requests.
  */
 
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
@@ -19,16 +19,16 @@ const ORDINARY_SHARE = 0.25;
 const STALL_TIMEOUT_MS = 3_000;
 const CHECK_INTERVAL_MS = 1_000;
 /**
- * Lets small requests overtake large ones in the queue for memory. A request is ordered as if it had arrived one
- * millisecond later for every this many bytes of its size.
+ * Lets small requests overtake large ones in the queue for memory. A request's size divided by this value is its
+ * penalty in milliseconds. The request is queued as if it had arrived that much later.
  */
 const BYTES_PER_MS = 10 * 1024;
 
 /** The connection on which a request is being received. */
 export interface Sender {
   /**
-   * When the connection was last active or the server last resumed reading from it, in monotonic milliseconds. Infinity
-   * while the server has paused reading.
+   * The time of the last activity on the connection, in monotonic milliseconds. Resuming to read from the connection
+   * also counts as activity. Infinity while the server has paused reading.
    */
   readonly lastActiveMs: number;
   /** Closes the connection, because other requests are waiting for the memory that its request holds. */
@@ -144,7 +144,8 @@ export class RequestMemory {
   }
 
   /**
-   * Closes the connections that hold memory that other requests wait for, and that have sent nothing since `sinceMs`.
+   * Closes each stalled connection that holds memory for which other requests are waiting. A connection is stalled if
+   * it has sent nothing since `sinceMs`.
    */
   #dropStalled(sinceMs: number): void {
     for (const one of [this.#ordinary, this.#large]) {

@@ -14,8 +14,8 @@ export type AlteredResource = AlterRequest["resources"][number];
 export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "errorMessage">;
 
 /**
- * Builds the response to a request that alters configs. `verdicts` holds the results for the resources handled locally;
- * `ask` forwards all other resources. The results keep the request's order.
+ * Builds the response to a request that alters configs. `verdicts` holds the results for the resources that this node
+ * handled itself. `ask` forwards all other resources to the controller. The results keep the request's order.
  */
 export async function withVerdicts<R extends AlterRequest>(
   request: R,

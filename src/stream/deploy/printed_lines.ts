@@ -9,8 +9,8 @@ export class PrintedLines {
   #leftOut = 0;
 
   /**
-   * Returns the lines to store for a printed `line`: normally that line, or nothing above the rate limit. A note about
-   * earlier dropped lines may come first.
+   * Returns the lines to store for a printed `line`. The result is normally the line itself, and is empty if the rate
+   * limit is exceeded. A note about earlier dropped lines may precede the line.
    */
   take(line: string, nowMs: number): string[] {
     const second = Math.floor(nowMs / 1_000);

@@ -153,8 +153,8 @@ export function pause(name: string, isPaused: boolean): ProgramRecord {
 }
 
 /**
- * Returns the records that remove a program. They also delete its status on all brokers, because some of those brokers
- * may no longer exist.
+ * Returns the records that remove a program. The records also delete its status on all brokers. Some of those brokers
+ * may no longer exist, and so cannot delete it themselves.
  */
 export function removal({ name, instances }: Program): ProgramRecord[] {
   const reports = [...instances.keys()].map((brokerId) => report(name, brokerId, null));

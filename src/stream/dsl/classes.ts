@@ -1,6 +1,6 @@
 /**
- * A late-bound table of the stream and table classes. They create each other's instances, and this table avoids
- * circular imports.
+ * A look-up table of the stream and table classes, which is filled at run time. The classes create instances of each
+ * other, and the look-up avoids circular imports.
  */
 
 import type { GroupedStream } from "./groups/grouped_stream.ts";

@@ -1,4 +1,4 @@
-/** A table of which every instance has a full copy, so that records of any partition can look up its rows. */
+/** A table that is fully copied to every instance, so that records of any partition can look up its rows. */
 
 import { parts, type TableParts } from "./parts.ts";
 

@@ -40,8 +40,8 @@ import { joinTable, tableOf } from "./joins/table_of.ts";
 /** How records are written to a repartition topic. */
 export interface GroupOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The NAME part of the repartition topic `APPLICATION-NAME-repartition`. By default, it consists of the stream's
-   * first topic and the operator, plus a number if that operator is used more than once.
+   * The NAME part of the repartition topic `APPLICATION-NAME-repartition`. By default, NAME consists of the stream's
+   * first topic and the operator's name. A number is added if that operator is used more than once.
    */
   readonly name?: string;
 }
@@ -62,8 +62,8 @@ export interface RepartitionOptions<K, V> extends GroupOptions<K, V>, Partitione
 }
 
 /**
- * A stream of records. Functions passed to its operators receive null for a missing key or value, regardless of their
- * declared types. They may also return null as a key or value.
+ * A stream of records. The callbacks of its operators receive null for a missing key or value, even if their declared
+ * types exclude null. The callbacks may also return null as a key or value.
  */
 export class KStream<K, V> {
   readonly [parts]: StreamParts;
@@ -95,8 +95,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * Replaces each record with the result of an asynchronous call, such as to a service. Up to `concurrency` calls run
-   * at a time, and their results keep the order of the records. After a crash the last calls are repeated.
+   * Replaces each record with the result of an asynchronous call, such as a request to a service. Up to `concurrency`
+   * calls run at a time, and their results keep the order of the records. After a crash, the most recent calls are
+   * repeated.
    */
   mapAsync<K2, V2>(
     mapper: (value: V, key: K) => Promise<readonly [K2, V2]>,
@@ -279,9 +280,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * Runs a custom processor with its own stores and timers. Each store has a changelog. If the processor's record
-   * function is a generator, the records that it yields are forwarded, and their types become the types of the
-   * resulting stream.
+   * Runs a custom processor with its own stores and timers. Each store has a changelog. The processor's record function
+   * may be a generator. The records that it yields are then forwarded, and they determine the key and value types of
+   * the resulting stream.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -349,8 +350,8 @@ export class KStream<K, V> {
   }
 
   /**
-   * Adds an operator. `changed` lists the record parts that the operator replaces; "content" means that it may modify
-   * objects in place.
+   * Adds an operator. `changed` lists the parts of a record that the operator replaces. The entry "content" means that
+   * the operator may modify objects in place.
    */
   #then<K2, V2>(
     operator: { readonly kind: string; readonly code: unknown; readonly make: MakeStep },

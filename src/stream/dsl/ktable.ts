@@ -32,9 +32,9 @@ import { storeFor } from "./joins/table_of.ts";
 type Mapper = (value: unknown, key: unknown) => unknown;
 
 /**
- * A table with the last value of each key. Functions passed to its operators are called for existing rows, not for
- * removals. A derived table has a store only if the `store` option names one. Without a store, each look-up computes
- * the row again.
+ * A table with the last value of each key. The callbacks of its operators are called for existing rows, but not for
+ * removals. A derived table has a store only if the `store` option is set. Without a store, each look-up computes the
+ * row again.
  */
 export class KTable<K, V> {
   readonly [parts]: TableParts;
@@ -63,9 +63,9 @@ export class KTable<K, V> {
   }
 
   /**
-   * Like {@link mapValues}, but the transformer has its own stores and timers. It is also called for removals, with a
-   * null value. Without the `store` option, it is called again whenever a row is looked up or subtracted from an
-   * aggregate.
+   * Like {@link mapValues}, but the transformer has its own stores and timers. The transformer is also called for
+   * removals, with a null value. If the `store` option is not set, the transformer runs again whenever a row is looked
+   * up or subtracted from an aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
@@ -119,7 +119,8 @@ export class KTable<K, V> {
 
   /**
    * Delays changes and emits only the last change of each key. Pass `untilWindowCloses()` or `untilTimeLimit("1m")`.
-   * Changes wait in a store with a changelog until the timestamp of a later record shows that the delay is over.
+   * Delayed changes wait in a store with a changelog. They are emitted when the timestamp of a later record shows that
+   * the delay is over.
    */
   suppress(suppressed: Suppressed | ((closesAfterMs: number | undefined) => Suppressed)): KTable<K, V> {
     const made = this[parts];
@@ -261,8 +262,8 @@ export class KTable<K, V> {
   }
 
   /**
-   * Chooses the kind of table join from the arguments in `how`. Two functions (key selector and joiner) mean a
-   * foreign-key join; one means a join by key.
+   * Chooses the kind of table join from the functions in `how`. A key selector and a joiner mean a foreign-key join. A
+   * joiner alone means a join by key.
    */
   #joinBy<R>(other: TableParts, how: readonly unknown[], isLeft: boolean): KTable<K, R> {
     const [first, second, third] = how;

@@ -46,13 +46,13 @@ export interface View {
 }
 
 export interface TableParts extends Parts {
-  /** For tables of windows: how long after its end a window may still change. */
+  /** For a windowed table: how long a window may still change after it has ended. */
   readonly closesAfterMs?: number;
   /** Whether the table has a history. Such a table also passes on late changes. */
   readonly hasVersions?: boolean;
   /**
-   * Makes the table include the previous value in each change. Called while the program is declared. Returns false if
-   * that would need a new store and `mayKeep` is false.
+   * Makes the table include the previous value in each change. It is called while the program is being declared.
+   * Returns false if the previous value would need a new store, but `mayKeep` forbids one.
    */
   sendPrevious(mayKeep: boolean): boolean;
   view(): View;
@@ -66,9 +66,9 @@ export interface SerdeOptions<K, V> {
 
 export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, it consists of the stream's
-   * first topic and the operator, plus a number if that operator is used more than once. So inserting an operator can
-   * renumber the later stores of the same kind, which then lose their state.
+   * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, NAME consists of the
+   * stream's first topic and the operator's name. A number is added if that operator is used more than once. Inserting
+   * an operator can therefore change the numbers of later stores of the same kind. Those stores then lose their state.
    */
   readonly store?: string;
 }
@@ -76,8 +76,8 @@ export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
 /** Options of a store that may have a history. */
 export interface HistoryOptions<K, V> extends StoreOptions<K, V> {
   /**
-   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. A stream that is
-   * joined with the table sees the row as it was at the time of each record. A late change does not replace a newer
+   * How long the earlier values of a row are kept (KIP-889), measured back from the latest timestamp. In a join with a
+   * stream, each record sees the row as it was at that record's timestamp. A late change does not replace a newer
    * change.
    */
   readonly history?: Duration;

@@ -128,7 +128,7 @@ export interface ProcessorContext<K, V, S extends ProcessorStores = Record<never
 }
 
 /**
- * The type of `Field` in the records that `R` yields, if `R` is a generator. In all other cases, the type `Otherwise`.
+ * If `R` is a generator, this is the type of `Field` in the records that it yields. If not, it is the type `Otherwise`.
  */
 export type Yielded<R, Field extends string, Otherwise> = [R] extends
   [Generator<{ readonly [Name in Field]: infer T }, unknown, never>] ? T : Otherwise;

@@ -64,7 +64,8 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
     label: isPattern ? topic.source.replace(/[^\w-]+/g, "") || "pattern" : topic,
     node: program.add([], { source: name, serdes, make: reading({ ...serdes, timestampOf }) }),
     topics: [name],
-    // A pattern may match several topics, so equal keys may be in different partitions and must be repartitioned.
+    // Marks a pattern source for repartitioning. A pattern may match several topics, so equal keys may be in different
+    // partitions.
     isRekeyed: isPattern,
     hasSourceKey: true,
     hasSourceValue: true,
@@ -93,8 +94,8 @@ export function stream(topics: Topics, options: object = {}): KStream<unknown, u
 }
 
 /**
- * A topic as a table: the last value of each key. A record without a value removes the row, and one without a key is
- * dropped. Rows are in a store with a changelog if an operator looks them up.
+ * Reads a topic as a table that holds the last value of each key. A record without a value removes the row. A record
+ * without a key is dropped. If an operator looks up rows, they are kept in a store with a changelog.
  */
 export function table<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,
@@ -110,8 +111,8 @@ export function table<V, K = string>(
 export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
   const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
   const { store, history } = options;
-  // The topic's bytes equal the store's bytes only if neither serde has an `inner` serde, because stores write rows
-  // with the inner one.
+  // A store writes its rows with the `inner` serde, if there is one. So the topic and the store have the same bytes
+  // only if neither the key serde nor the value serde has an `inner` serde.
   const hasSameBytes = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
   return new KTable(tableOf(made, {
     ...(store === undefined ? {} : { store }),
@@ -123,8 +124,9 @@ export function table(topic: string, options: SourceOptions = {}): KTable<unknow
 }
 
 /**
- * Reads a topic as a table that is fully copied to every instance, so that records of any partition can join it. The
- * topic is read from its beginning before the program starts, and then followed independently of the streams.
+ * Reads a topic as a table that is fully copied to every instance, so that records of any partition can be joined with
+ * it. The topic is read from its beginning before the program starts. After that, new records are read independently of
+ * the streams.
  */
 export function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,

@@ -24,8 +24,8 @@ export function untilWindowCloses(
 }
 
 /**
- * Passes on at most one change per key in each `limit` period. When the buffer is full, the oldest changes are passed
- * on early.
+ * Passes on at most one change per key in each period of length `limit`. When the buffer is full, the oldest changes
+ * are passed on early.
  */
 export function untilTimeLimit(limit: Duration, options: BufferOptions = {}): Suppressed {
   return { until: "timeLimit", ms: msOf(limit, "suppress"), ...limits(options), emitsEarly: true };

@@ -6,8 +6,8 @@ import type { StoreSpec } from "../stores/store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 
 /**
- * A compiled operator of one task: it is called with each record, and calls the next step. Sources get bytes; tables
- * pass a {@link Change} as the value.
+ * A compiled operator of one task. A step is called with each record, and calls the next step. The step of a source
+ * receives bytes. The step of a table passes a {@link Change} as the value.
  */
 export type Step = (key: unknown, value: unknown, timestamp: number, headers: readonly Header[]) => void;
 
@@ -26,7 +26,7 @@ export interface Change<V> {
 /** Compiles an operator into a step. `next` calls all downstream steps; `each` lists them individually. */
 export type MakeStep = (task: TaskParts, next: Step, each: readonly Step[]) => Step;
 
-/** A topic that a program names, or an internal one. */
+/** The name of a topic, which is either chosen by the program or internal. */
 export interface TopicName {
   readonly name: string;
   /** Set for a repartition topic; its full name contains the application id. */

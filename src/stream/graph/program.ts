@@ -28,9 +28,10 @@ export class Program {
   }
 
   /**
-   * Returns the name of a store or repartition topic: `chosen` if the program gave a name, otherwise the default name
-   * `usual`. A default name gets a number from its second use on. A chosen name also takes a number, so that naming one
-   * store does not renumber the others, which would lose their state.
+   * Returns the name of a store or repartition topic. This is `chosen` if the program gave a name, and otherwise the
+   * default name `usual`. A default name gets a number as a suffix from its second use on. A chosen name also uses up a
+   * number, although it gets no suffix. Otherwise naming one store would renumber the other stores, and they would lose
+   * their state.
    */
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;

@@ -1,4 +1,7 @@
-/** A store as it is recorded for comparing two versions of a program. Only its name links a store to its state. */
+/**
+ * The description of a store that is saved to compare two versions of a program. A store is linked to its state only by
+ * its name.
+ */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
@@ -20,7 +23,7 @@ export interface KnownStore {
   /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
   readonly sources?: readonly string[];
   /**
-   * The base of the store's generated name, without the number that depends on the operator order. Null if the program
+   * The store's generated name without its numeric suffix, which depends on the operator order. Null if the program
    * named the store.
    */
   readonly family: string | null;
@@ -113,7 +116,7 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
       ? `store "${store.name}" may now belong to a different operator, which would inherit its state`
       : [];
   });
-  // Treats a removed store together with an added store as a conflict, because the store was most likely renamed.
+  // Reports a conflict if one store was removed and another was added, because the store was most likely renamed.
   const isRenamed = added.length > 0 && removed.some(({ isFilled }) => !isFilled);
   return isRenamed
     ? { conflicts: [...conflicts, ...end, ...begin], notes: mixed }

@@ -7,7 +7,10 @@ import type { Program } from "./program.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { type StoreDescription, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
-/** Groups the operators that are connected or share a source topic or a store, in declaration order. */
+/**
+ * Groups the operators in declaration order. Operators are in the same group if they are connected, or if they share a
+ * source topic or a store.
+ */
 function groupsOf(nodes: readonly Node[], nameOf: (topic: TopicName) => string): Node[][] {
   const groupOf = new Map<Node, Node[]>(nodes.map((node) => [node, [node]]));
   const join = (one: Node, other: Node) => {

@@ -22,8 +22,8 @@ export interface Topology {
 }
 
 /**
- * Operators that are connected without a topic between them. There is a task for each partition: task 3 reads partition
- * 3 of all sources.
+ * A set of operators that are connected directly, with no topic between them. It has one task for each partition
+ * number. For example, task 3 reads partition 3 of all sources.
  */
 export interface Subtopology {
   /**
@@ -49,8 +49,8 @@ export interface RepartitionTopic {
   /** The topic name, in the form `APPLICATION-NAME-repartition`. */
   readonly topic: string;
   /**
-   * The partition count of the topic. Null selects the largest partition count among the sources of the subtopology
-   * that writes it.
+   * The partition count of the topic. If it is null, the count comes from the subtopology that writes the topic: the
+   * largest partition count among that subtopology's sources is used.
    */
   readonly partitions: number | null;
   /** Set if the program supplies its own partitioner for this topic. */

@@ -9,7 +9,7 @@ export class Input implements TopicPartition {
   readonly partition: number;
   /** The next record for the task; null if none is buffered. It is a reused view, which {@link advance} overwrites. */
   head: FetchedRecord | null = null;
-  /** The next offset: the task has received all records below it. */
+  /** The next offset to process. The task has received all records below it. */
   offset: number;
   committed: number;
   /** The leader epoch of the last record that was fetched; -1 when not known. It is committed with the offset. */
@@ -31,7 +31,7 @@ export class Input implements TopicPartition {
     this.#endOffset = endOffset;
   }
 
-  /** Whether the broker has more records, and none is buffered here. */
+  /** Whether the buffer is empty although the broker has more records. */
   get isBehind(): boolean {
     return this.head === null && this.offset < this.#endOffset;
   }

@@ -27,7 +27,7 @@ import { Session, type StreamClusters } from "./session.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
-/** The instance fails after the same records have caused a group or transaction timeout this many times. */
+/** The instance fails if the same records cause this many group timeouts or transaction timeouts. */
 const MAX_STALLS = 3;
 /**
  * The interval of the upkeep, in milliseconds. The upkeep looks for new topics that match a pattern, and deletes the
@@ -35,10 +35,7 @@ const MAX_STALLS = 3;
  */
 const UPKEEP_INTERVAL_MS = 5_000;
 
-/**
- * Error codes that are not retriable, but from which the instance recovers by starting a new session at the last
- * commit.
- */
+/** The error codes that need a new session instead of a retry. The new session continues from the last commit. */
 const passingCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.INVALID_TXN_STATE,

@@ -41,7 +41,10 @@ export class LateRecords {
     this.tell();
   }
 
-  /** Logs a warning about the late records since the last warning, if one is due or `isLast` is set. */
+  /**
+   * Logs a warning about the records that were late since the last warning. Does so only if a warning is due or
+   * `isLast` is set.
+   */
   tell({ isLast = false }: { readonly isLast?: boolean } = {}): void {
     if (this.count === this.#toldCount) return;
     const nowMs = this.#clock.monotonicMs();

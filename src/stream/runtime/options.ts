@@ -25,7 +25,7 @@ export interface StreamOptions {
   readonly lateTopic: string | null;
   /** After this many milliseconds without a record, stream time advances with the wall clock. Null disables this. */
   readonly idleTimeoutMs: number | null;
-  /** Whether a program may start although its stores would lose their state or get the state of another store. */
+  /** Whether a program may start even if a store would lose its state, or would receive the state of another store. */
   readonly acceptsStateChanges: boolean;
   /** `auto.offset.reset`: where a new application begins to read. */
   readonly startAt: "start" | "end";
@@ -71,8 +71,8 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   acceptsStateChanges: false,
   startAt: "start",
   // The transaction timeout must be longer than a rebalance, because nothing is committed during a rebalance. A
-  // rebalance can last as long as a dead member's session timeout. The long timeout does not delay failover, because
-  // other instances abort a dead instance's transaction.
+  // rebalance can last as long as a dead member's session timeout. A long transaction timeout does not delay failover,
+  // because other instances abort a dead instance's transaction.
   transactionTimeoutMs: 60_000,
   rebalanceTimeoutMs: 300_000,
   producer: {},

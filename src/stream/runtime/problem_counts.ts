@@ -1,6 +1,6 @@
 /**
- * The counter of one kind of record problem (see record_problems.ts). A warning is logged for the first record, each
- * time the count grows tenfold, and at the end.
+ * Counts one kind of record problem (see record_problems.ts). It logs a warning for the first record, again whenever
+ * the count has grown tenfold, and once more at the end.
  */
 
 import type { Logger } from "../../core/logger.ts";

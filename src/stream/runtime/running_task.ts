@@ -9,9 +9,11 @@ import type { Input } from "./input.ts";
 import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";
 
-/** How long a task waits for the next records of a source that it has not read to the end (`max.task.idle.ms`). */
+/** How long a task waits for more records from a source that still has unread records (`max.task.idle.ms`). */
 const MAX_WAIT_MS = 500;
-/** The maximum number of records between two checks of the clock; fewer after slow records. */
+/**
+ * The maximum number of records between two checks of the clock. After slow records, the clock is checked more often.
+ */
 const RECORDS_PER_LOOK = 64;
 
 export interface RunningTaskParts {
@@ -118,7 +120,7 @@ export class RunningTask {
     return false;
   }
 
-  /** Resolves when the task has processed the records that it has received, and all changes of its stores are sent. */
+  /** Resolves when the task has processed all records received so far, and has sent all changes of its stores. */
   async flush(): Promise<void> {
     const startMs = this.task.work.isIdle ? null : this.#clock.monotonicMs();
     this.#fill.onFlush();
@@ -155,8 +157,8 @@ export class RunningTask {
   }
 
   /**
-   * Returns the offsets to commit once all output of the task is stored. Their metadata holds the task's `marks`: saved
-   * times, such as its stream time.
+   * Returns the offsets to commit after all of the task's output is stored. The metadata of each offset holds the
+   * task's `marks`, which are saved times such as the stream time.
    */
   offsets(): OffsetToCommit[] {
     const { marks: metadata } = this.task;

@@ -1,6 +1,7 @@
 /**
- * One membership of an instance in its group, from joining to leaving: gets tasks, restores their stores, processes
- * records and commits. An error ends the session; the next one continues from the last commit.
+ * A session lasts from the time that an instance joins its group until it leaves. The session gets tasks, restores
+ * their stores, processes records and commits. An error ends the session, and the next session continues from the last
+ * commit.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -38,14 +39,14 @@ const SLICE_MS = 20;
 const TURN_MS = 250;
 /** How often timers of the wall clock are checked, in milliseconds. */
 const TICK_MS = 100;
-/** A source with more unprocessed bytes than this is paused until its task has processed them. */
+/** If a source has more unprocessed bytes than this, it is paused until its task has processed those bytes. */
 const MAX_WAITING_BYTES = 524_288;
 /** The maximum number of bytes per source partition in a fetch response. */
 const FETCH_BYTES = 262_144;
 /**
- * Fetching pauses while more than this many fetched bytes wait for tasks. The limit is low for two reasons. First, the
- * buffered records of a paused source are dropped and fetched again. Second, a task's records must wait behind all
- * records that were fetched earlier.
+ * Fetching pauses while the fetched data that waits for tasks exceeds this many bytes. The limit is low for two
+ * reasons. First, the buffered records of a paused source are dropped and fetched again. Second, a task's records must
+ * wait behind all records that were fetched earlier.
  */
 const MAX_FETCHED_BYTES = 1_048_576;
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -79,7 +80,7 @@ export interface SessionParts {
 }
 
 export class Session {
-  /** Set when the session fails after the program has blocked it for a long time. */
+  /** Set if the session failed after the user's program had blocked the session for a long time. */
   stall: Stall | null = null;
   readonly #parts: SessionParts;
   readonly #time: StreamTime;
@@ -291,8 +292,9 @@ export class Session {
   }
 
   /**
-   * Handles a failed record of a global table. Throws if no dead-letter topic is configured; otherwise logs and skips
-   * the record. It is not written to that topic, because every instance would write it again at every start.
+   * Handles a failed record of a global table. Throws if no dead-letter topic is configured. Otherwise, logs and skips
+   * the record. The record is not written to the dead-letter topic, because every instance would write it again at
+   * every start.
    */
   #onGlobalFailure(failure: RecordFailure): void {
     if (this.#options.deadLetterTopic === null) throw failure;
@@ -408,8 +410,8 @@ export class Session {
   }
 
   /**
-   * Periodically queries the cluster for the progress that advances stream time. While the queries fail, that time does
-   * not advance.
+   * Periodically queries the cluster for the progress of tasks, which lets stream time advance. While the queries fail,
+   * stream time waits.
    */
   #followTime(): void {
     if (this.#isOver) return;

@@ -1,7 +1,7 @@
 /**
  * Assigns tasks when stores have standby copies (`num.standby.replicas`). As in Kafka Streams (KIP-441), a task goes to
- * an instance whose copy is up to date. A task that should move for balance stays on its current instance until the
- * target instance has an up-to-date copy.
+ * an instance whose copy is up to date. Balancing the load may require moving a task. The task then stays on its
+ * current instance until the target instance has an up-to-date copy.
  */
 
 import {
@@ -26,7 +26,10 @@ import { partitionsOf, shapeOf, type TaskAssignorOptions, withTasks } from "./ta
  */
 export const ACCEPTABLE_LAG = 10_000;
 
-/** The lag in records of each standby copy of an instance, by task name. A lag is null while it is unknown. */
+/**
+ * For each standby copy of an instance, how many records it lags behind, by task name. The value is null while the lag
+ * is unknown.
+ */
 export type Lags = Readonly<Record<string, number | null>>;
 
 /** The standby copies that the group leader assigns to an instance, as task names. */
@@ -110,8 +113,8 @@ function tasksOf({ subtopologies }: Topology, counts: PartitionCounts): TaskToPl
 }
 
 /**
- * Converts a member's owned tasks into one-partition topics named after the tasks. This lets the balancer use a
- * different set of candidate members for each task.
+ * Represents each task that a member owns as a topic with one partition, named after the task. This lets the balancer
+ * use a different set of candidate members for each task.
  */
 function withNames(member: AssignorMember): AssignorMember {
   const owned = new Map<string, readonly number[]>();
@@ -143,8 +146,8 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   for (const { name, hasStores } of tasks) {
     const { former, next } = now.get(name)!;
     const isFree = former === NOBODY || former === next;
-    // Assigns a task only if no other member still owns it. Otherwise the owner must release it first and keeps a
-    // standby copy; existing copies also stay until the next rebalance.
+    // Assigns a task only if no other member still owns it. If another member owns it, that member must release the
+    // task first, and keeps a standby copy. Existing copies also stay until the next rebalance.
     if (isFree) placed[next]!.tasks.push(name);
     if (!hasStores) continue;
     const target = later.get(name)!.next;

@@ -1,12 +1,12 @@
 /**
- * Advances the time of tasks when records alone do not.
+ * Advances the stream time of tasks in cases where their own records do not advance it.
  *
  * After a repartition, time follows the slowest upstream task that is not idle. Tasks commit their time with their
- * offsets, after their records are stored. So this code reads the committed times first, then the end offsets of the
- * repartition topics. Once a task has read up to those offsets, it has all records from before those times, whichever
- * instance wrote them.
+ * offsets, after their records are stored. So this code reads the committed times first, and then the end offsets of
+ * the repartition topics. All records from before those times lie below those offsets, whichever instance wrote them.
+ * Once a task has read up to the offsets, it therefore has all these records.
  *
- * With an idle timeout, a task whose topics receive no records follows the wall clock.
+ * If an idle timeout is set, a task whose topics receive no records follows the wall clock.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -25,8 +25,8 @@ import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
  */
 const IDLE_MS = 1_000;
 /**
- * The maximum number of queued time limits per task. A limit is queued until the task has read up to the offsets that
- * belong to it.
+ * The maximum number of queued time limits per task. Each limit comes with end offsets, and stays queued until the task
+ * has read up to them.
  */
 const MAX_WAITING = 1_000;
 
@@ -48,7 +48,10 @@ interface Progress {
   readonly limitMs: number | null;
 }
 
-/** The time up to which all `tasks` have written their records. Idle tasks count with the time `idleMs`. */
+/**
+ * Returns the time up to which all `tasks` have written their records. An idle task is treated as having reached the
+ * time `idleMs`.
+ */
 function limitOf(tasks: readonly Progress[], idleMs: number): number {
   const times = tasks.map(({ isBehind, timeMs, limitMs }) =>
     isBehind ? Math.min(timeMs, limitMs ?? Infinity) : limitMs === null ? Math.max(timeMs, idleMs) : limitMs
@@ -63,8 +66,8 @@ interface Followed {
    */
   readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
   /**
-   * The start of the current period in which neither the task nor any upstream task has had a record. Null while one of
-   * them has records.
+   * The start of the current quiet period, in which neither the task nor its upstream tasks have had a record. Null
+   * while any of these tasks has records.
    */
   quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
   /** The stream time that the task should advance to because it is idle; -1 if the idle timeout has not passed. */
@@ -76,7 +79,10 @@ export class StreamTime {
   readonly #held: ReadonlySet<Subtopology>;
   readonly #internal: ReadonlySet<string>;
   readonly #followed = new WeakMap<RunningTask, Followed>();
-  /** For each subtopology, the largest timestamp of its upstream tasks at each recent check, oldest check first. */
+  /**
+   * For each subtopology, the results of recent checks, oldest first. Each result is the largest timestamp of the
+   * upstream tasks.
+   */
   readonly #latest = new Map<Subtopology, { readonly atMs: number; readonly ms: number }[]>();
 
   constructor(parts: StreamTimeParts) {
@@ -151,8 +157,8 @@ export class StreamTime {
     const timeMs = running.task.streamTimeMs;
     const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
-    // Progress of upstream tasks also restarts the idle timeout, because they may be processing a backlog that has no
-    // records for this partition.
+    // Progress of upstream tasks also restarts the idle timeout. Those tasks may be processing a backlog whose current
+    // records all go to other partitions.
     const stamp = before.map(({ latestMs }) => latestMs).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };

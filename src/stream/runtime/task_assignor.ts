@@ -1,7 +1,7 @@
 /**
- * Assigns the tasks of an application to its instances. All partitions of a task go to the same instance. A task stays
- * with its state as long as the load is balanced (KIP-429). This is the cooperative sticky assignor, with each
- * subtopology treated as a topic and each task as one of its partitions.
+ * Assigns the tasks of an application to its instances. All partitions of a task go to the same instance. As long as
+ * the load is balanced, a task stays on the instance that has its state (KIP-429). The algorithm is the cooperative
+ * sticky assignor. It treats each subtopology as a topic, and each task as a partition of that topic.
  */
 
 import type { Assignments, Assignor, AssignorMember } from "../../client/group/assignors/assignor.ts";

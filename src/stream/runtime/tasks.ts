@@ -111,7 +111,8 @@ export class Tasks {
     const gone = this.#readersOf(revoked);
     for (const { name, inputs } of gone) {
       const isWhole = inputs.every(({ topic, partition }) => revoked.get(topic)?.includes(partition));
-      // A task cannot be removed in part, because nothing would process the records of its other topics.
+      // A task must be removed with all its partitions. Otherwise nothing would process the records of its remaining
+      // topics.
       if (!isWhole) throw changedTask(name, "one of its topics was deleted");
     }
     for (const running of gone) {
@@ -124,8 +125,8 @@ export class Tasks {
         standbys.keep(running.name, running.local);
       }
     }
-    // Notifies only if tasks were removed. A call of `onTasks` would make a program that never started a task appear to
-    // be running.
+    // Calls `onTasks` only if tasks were removed. Otherwise a program that never started a task would appear to be
+    // running.
     if (gone.length > 0) this.#tell();
   }
 
@@ -146,7 +147,7 @@ export class Tasks {
       null;
   }
 
-  /** Ends each task that has an unfinished asynchronous step with an error. */
+  /** Fails each task that has an unfinished asynchronous step. */
   interrupt(): void {
     for (const { task } of this.#byPlace.values()) task.interrupt();
   }

@@ -3,7 +3,8 @@
 import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 
 /**
- * The maximum number of distinct sets of property names that are tracked to detect keys with different property orders.
+ * The maximum number of key shapes that are tracked. A shape is a set of property names. Shapes are tracked to detect
+ * keys whose properties come in different orders.
  */
 const MAX_SHAPES = 1_000;
 
@@ -21,8 +22,8 @@ export class KeyForm {
   /** Called once, when sorting is off and the properties of a key have appeared in two different orders. */
   onTwoOrders: (key: string) => void = () => {};
   /**
-   * For each set of property names, the first order seen, keyed by the sorted names. Null once a second order has
-   * appeared.
+   * The first property order seen for each set of property names. The map key is the sorted names. The whole map
+   * becomes null once any set has appeared in a second order.
    */
   #orders: Map<string, string> | null = new Map();
 

@@ -31,7 +31,7 @@ function blend(lanes: Int32Array): void {
   for (let lane = 1; lane < 4; lane++) lanes[lane]! += lanes[0]!;
 }
 
-/** The hash of `bytes`, as text with a character for each of its 16 bytes. */
+/** Returns the 16-byte hash of `bytes`, as a string with one character per byte. */
 export function murmur3(bytes: Uint8Array, seed = 0): string {
   const lanes = new Int32Array(4).fill(seed);
   const blocksEnd = bytes.length & ~15;

@@ -28,7 +28,10 @@ export interface SchemaRegistry {
   newest(subject: string): Promise<{ readonly id: number; readonly parsed: Schema } | null>;
 }
 
-/** The registry of a program, set by its host. While it is null, serdes with a schema write and read JSON. */
+/**
+ * The schema registry of a program, which the host sets. While the registry is null, schema serdes read and write plain
+ * JSON.
+ */
 export interface ProgramSchemas {
   registry: SchemaRegistry | null;
 }
@@ -41,8 +44,8 @@ interface Place {
 }
 
 /**
- * Returns the serde for the keys or values of a topic. If `serde` uses schemas, returns a serde that is bound to the
- * registry; otherwise returns `serde`.
+ * Returns the serde for the keys or values of a topic. If `serde` uses schemas, the result is bound to the registry.
+ * Any other serde is returned unchanged.
  */
 export function serdeAt(place: Place, serde: AnySerde): AnySerde {
   return serde.schema === undefined ? serde : schemaSerde(place, serde.schema);
@@ -71,8 +74,8 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
     const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      // A missing schema ends the task if the subject is fixed. If the topic is chosen per record, only this record
-      // fails, because it may have chosen a wrong topic.
+      // A missing schema ends the task if the subject is fixed. If each record selects its own topic, only this record
+      // fails, because its topic may simply be wrong.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',

@@ -40,8 +40,8 @@ export interface Serde<T> {
  */
 export interface SchemaChoice {
   /**
-   * The subject to write with; `TOPIC-value` or `TOPIC-key` by default. The program uses the version that is the latest
-   * when it starts.
+   * The subject whose schema is used for writing. Defaults to `TOPIC-value` or `TOPIC-key`. The program uses the
+   * subject's latest version at the time of the program's start.
    */
   readonly subject?: string;
   /** The name of the Protobuf message to write. By default, the first message of the schema. */
@@ -51,7 +51,7 @@ export interface SchemaChoice {
 /** Maps the name of each built-in serde to its TypeScript type. */
 export interface NamedTypes {
   readonly json: unknown;
-  /** JSON whose integers from 2^53 on are read as `bigint`. */
+  /** JSON in which integers of 2^53 and above are read as `bigint`. */
   readonly "json-bigint": unknown;
   readonly text: string;
   readonly bytes: Uint8Array;
@@ -145,7 +145,7 @@ export const textSerde: Serde<string> = {
 
 /**
  * The default serde for values that a program derives from text. It writes strings and bytes unchanged, and other types
- * as JSON. That is ambiguous when read back, so stores and internal topics always use JSON instead.
+ * as JSON. A reader cannot tell these forms apart, so stores and internal topics always use JSON instead.
  */
 export const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
@@ -217,8 +217,8 @@ export function innerOf(serde: AnySerde): AnySerde {
 }
 
 /**
- * Returns the variant of `serde` that writes keys to internal topics. A key gets the same partition as in external
- * topics, so that the topics can be joined.
+ * Returns the variant of `serde` that writes keys to internal topics. A key goes to the same partition in internal and
+ * external topics, so that the two kinds of topic can be joined.
  */
 export function innerKeyOf(serde: AnySerde): AnySerde {
   if (serde === jsonSerde) return storedSerde;

@@ -1,6 +1,7 @@
 /**
- * Allocates byte arrays for keys and values. Small arrays are views of a larger buffer, because allocating a separate
- * buffer takes much longer than filling it. No part of the buffer is reused, so callers may keep the arrays.
+ * Allocates byte arrays for keys and values. Small arrays are views of a larger buffer, because the allocation of a
+ * small buffer takes much longer than writing its bytes. No part of the large buffer is reused, so callers may keep the
+ * arrays.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -50,7 +51,7 @@ export function bytesInQuotes(text: string): Uint8Array<ArrayBuffer> | null {
   return bytes;
 }
 
-/** Whether bytes are the JSON of a text in which nothing is escaped. */
+/** Whether the bytes are a JSON string without escape sequences. */
 export function isTextInQuotes(bytes: Uint8Array): boolean {
   const last = bytes.length - 1;
   if (last < 1 || bytes[0] !== QUOTE || bytes[last] !== QUOTE) return false;
@@ -66,8 +67,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const DECODED_BYTES = 12;
 
 /**
- * Like `decodeUtf8`, but for keys and values, which do not repeat. `decodeUtf8` is optimized for names, which do
- * repeat.
+ * Like `decodeUtf8`, but for keys and values. `decodeUtf8` is optimized for strings that repeat, such as names; keys
+ * and values do not repeat.
  */
 export function textOfBytes(bytes: Uint8Array): string {
   return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);

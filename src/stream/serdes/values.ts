@@ -14,7 +14,7 @@ import {
 } from "../../core/text/exact_json.ts";
 import { refusePromise } from "../promises.ts";
 
-/** The prefix of the text of a typed value. No JSON begins with it. */
+/** The prefix that marks a text as a value with type tags. Valid JSON never begins with this prefix. */
 const TYPED = "~";
 const MAX_DEPTH = 1_000;
 /** The binary types that are rejected, because `JSON.stringify` would write `{}` and lose their bytes. */
@@ -163,8 +163,8 @@ function nearestJson(value: unknown, depth: number): string | undefined {
 }
 
 /**
- * Serializes a value as JSON for a sink topic. A set becomes an array, a map an object, and bytes Base64. Throws for
- * values that JSON cannot represent.
+ * Serializes a value as JSON for a sink topic. A set becomes an array, a map becomes an object, and bytes become
+ * Base64. Throws for values that JSON cannot represent.
  */
 export function jsonOf(value: unknown): string {
   const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0);

@@ -14,14 +14,14 @@ import { madeBefore, passMade, type TableState } from "./tables.ts";
 export type Adder = (aggregate: any, value: any, key: any) => unknown;
 
 export interface Aggregation {
-  /** Makes the initial value of a key; null when the first record is the initial value. */
+  /** Creates the initial aggregate of a key. If this is null, the first record's value is used instead. */
   readonly initial: (() => unknown) | null;
   readonly add: Adder;
 }
 
 /**
- * Returns a function that creates the initial value for each key. Keys must not share an object, because the program
- * may modify it.
+ * Returns a function that creates a separate initial value for each key. Two keys must not share one object, because
+ * the program may modify that object.
  */
 export function firstOf<A>(initial: A | undefined): (() => A) | null {
   if (initial === undefined) return null;
@@ -38,8 +38,8 @@ export function checkedInitializer<A>(initializer: () => A): () => A {
 }
 
 /**
- * Returns the result of an aggregator, subtractor or merger. If it is undefined, warns and returns null, because the
- * function most likely lacks a `return`.
+ * Checks and returns the result of an aggregator, subtractor or merger. For undefined, warns and returns null, because
+ * the user's function most likely lacks a `return`.
  */
 export function checkedAggregate(task: TaskParts, result: unknown): unknown {
   if (result === undefined) task.warn(NO_AGGREGATE);
@@ -102,8 +102,8 @@ export function isSameKey(one: unknown, other: unknown, serde: AnySerde): boolea
 }
 
 /**
- * Creates the step for a table's `groupBy`: maps each changed row to a new key and value. If the new key changes, it
- * emits a removal for the old key and an addition for the new key.
+ * Creates the step for a table's `groupBy`. The step maps each changed row to a group key and a value. If a row moves
+ * to another group, the step emits a removal for the old group key and an addition for the new one.
  */
 export const regrouping = (
   select: (value: unknown, key: unknown) => readonly [unknown, unknown],

@@ -13,7 +13,10 @@ import { checkedPair } from "./pairs.ts";
 export interface AsyncOptions {
   /** The maximum number of calls in progress at a time; 16 by default. */
   readonly concurrency?: number;
-  /** How long a call may take before its record fails. The default and maximum is 3/4 of the transaction timeout. */
+  /**
+   * How long a call may take before its record fails. The default is 3/4 of the transaction timeout, which is also the
+   * maximum.
+   */
   readonly timeout?: Duration;
 }
 

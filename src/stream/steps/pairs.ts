@@ -7,7 +7,7 @@ export type Pair = readonly [key: unknown, value: unknown];
 
 /**
  * Checks that a user function returned a `[key, value]` array. An object such as Kafka Streams' `KeyValue` is rejected,
- * because it would become a record without key and value.
+ * because it would produce a record with neither key nor value.
  */
 export function checkedPair(made: unknown, operator: string): Pair {
   if (Array.isArray(made)) return made as unknown as Pair;

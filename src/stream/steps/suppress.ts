@@ -15,7 +15,7 @@ export interface Suppressed {
   readonly ms: number;
   readonly maxRecords: number;
   readonly maxBytes: number;
-  /** Whether the oldest changes are passed on when the limit is exceeded; otherwise the task fails. */
+  /** Whether the oldest changes are passed on early when the limit is exceeded. If false, the task fails instead. */
   readonly emitsEarly: boolean;
 }
 
@@ -61,7 +61,10 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
   });
 };
 
-/** Returns a view of the table as downstream steps have seen it, without the changes that are still suppressed. */
+/**
+ * Returns a view of the table that omits the changes that are still suppressed. It matches what downstream steps have
+ * seen.
+ */
 export const suppressedView = ({ store }: SuppressState, of: View): View => ({
   stores: [store, ...of.stores],
   open: (task) => {
@@ -71,7 +74,7 @@ export const suppressedView = ({ store }: SuppressState, of: View): View => ({
       const row = held.fetch(key, 0, Infinity)[0];
       if (row === undefined) return look(key);
       const seen = row.value[2]!;
-      // The timestamp is -1, because the time of the value last passed on is not stored.
+      // The timestamp is -1, because the store does not keep the time of the last emitted value.
       return seen === null ? null : { value: seen, timestamp: -1 };
     };
   },

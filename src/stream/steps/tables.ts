@@ -1,4 +1,4 @@
-/** Steps that change tables, and the views that look their rows up. */
+/** The steps that change tables, and the views for looking up table rows. */
 
 import type { View } from "../dsl/parts.ts";
 import { changeStep } from "../dsl/parts.ts";
@@ -62,7 +62,10 @@ export const keepingVersions = (state: TableState): MakeStep => (task, next) => 
 const changeOf = (next: unknown, previous: unknown, isLate: boolean): Change<unknown> =>
   isLate ? { next, previous, isLate } : { next, previous };
 
-/** A function that computes a new row value from a value. Null means that there is no row. */
+/**
+ * A function that computes the value of a derived row from the value of the original row. Null means that there is no
+ * row.
+ */
 export type Derive = (value: unknown, key: unknown, timestamp: number, headers: readonly Header[]) => unknown;
 
 export interface Derivation {
@@ -73,8 +76,8 @@ export interface Derivation {
 }
 
 /**
- * Calls `pass` with the row that `make` computes. If `make` throws, passes null so that later steps remove the old row,
- * and then rethrows so that the record fails.
+ * Calls `pass` with the row that `make` computes. If `make` throws, calls `pass` with null, so that later steps remove
+ * the old row. The error is then rethrown, so that the record fails.
  */
 export function passMade<T>(make: () => T | null, pass: (made: T | null) => void): void {
   let made: T | null = null;
@@ -86,8 +89,8 @@ export function passMade<T>(make: () => T | null, pass: (made: T | null) => void
 }
 
 /**
- * Recomputes the previous value of a row with `make`. Returns null if `make` throws, because it must have thrown the
- * first time too, which removed the row.
+ * Recomputes the previous value of a row with `make`. Returns null if `make` throws. In that case `make` must also have
+ * thrown when it first saw this value, and the row was removed then.
  */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
@@ -105,7 +108,7 @@ export const ofRows = (derive: (value: unknown, key: unknown) => unknown): Deriv
   key,
 ) => value === null ? null : settled(derive(value, key), "mapValues");
 
-/** Derives the changes of another table from each change. */
+/** Converts each change of a table into a change of the derived table. */
 export const deriving = (state: TableState, { open, isFilter }: Derivation): MakeStep => (task, next) => {
   const rows = state.store && task.store(state.store);
   const derive = open(task);
@@ -119,8 +122,8 @@ export const deriving = (state: TableState, { open, isFilter }: Derivation): Mak
         : rows.get(key)?.value ?? null;
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
-      // Keeps the "late" flag only if this step has no store. Its store has no history, so even a late change becomes
-      // the current value there.
+      // Keeps the "late" flag only if this step has no store. If the step has a store, that store keeps no history.
+      // Even a late change then becomes the current value.
       const isLate = rows === null && change.isLate === true;
       next(key, changeOf(value, previous, isLate), timestamp, headers);
     });

@@ -12,8 +12,8 @@ import { typeOf } from "../serdes/values.ts";
 import { whenReady } from "./when_ready.ts";
 
 /**
- * Validates a topic name, and throws if it is invalid. The cluster would reject it only later, when the error can no
- * longer be traced to its record.
+ * Validates a topic name, and throws if it is invalid. The cluster would reject the name too, but by then the error
+ * could not be traced to its record.
  */
 export function checkedTopic(name: string): string {
   const problem = typeof name === "string" ? topicNameProblem(name) : `invalid topic name ${name}`;
@@ -56,8 +56,8 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
     const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
     if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
     const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
-    // A tombstone does not advance the time. It has no value to take a time from, and its write time would close
-    // windows too early.
+    // A tombstone does not advance stream time. It has no value from which to extract an event time. Using its write
+    // time instead would close windows too early.
     if (value !== null) task.see(timestamp);
     next(key, value, value === null ? Math.max(0, task.streamTimeMs) : timestamp, headers);
   };
@@ -107,8 +107,8 @@ export const writing = (
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
-  // Tracks the latest timestamp sent. Downstream tasks must advance their time this far, even if a processor has chosen
-  // a timestamp later than its task's time.
+  // Tracks the latest timestamp sent, because downstream tasks must advance their time to it. This timestamp can be
+  // later than this task's own time, if a processor has chosen it.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);

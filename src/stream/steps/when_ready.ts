@@ -1,4 +1,4 @@
-/** A record that is queued until something that its step needs has been loaded, such as its schema. */
+/** A queued record. It waits until its step has loaded something that it needs, such as the record's schema. */
 
 import { Deque } from "../../core/collections/deque.ts";
 import type { Step } from "../graph/node.ts";
@@ -13,8 +13,8 @@ interface Held {
 
 /**
  * Wraps `step` so that a record waits until its prerequisites, such as schemas, are loaded. `before` returns a promise
- * while something is missing, and null when the record is ready. During the wait, the task receives no new records and
- * queues those in progress.
+ * while something is missing, and null when the record is ready. During the wait, the task receives no new records.
+ * Records that are already in progress are queued.
  */
 export function whenReady(
   task: TaskParts,

@@ -28,7 +28,7 @@ export interface Store {
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
 }
 
-/** A store that a program declares: each task of its subtopology has one of its own. */
+/** A store that a program declares. Each task of the store's subtopology has its own instance of the store. */
 export interface StoreSpec<S extends Store = Store> {
   readonly name: string;
   /** The meaning of the store's rows, such as "windows of 300000 ms". Rows with another layout are unusable. */
@@ -37,11 +37,11 @@ export interface StoreSpec<S extends Store = Store> {
   readonly isTimed?: true;
   /** The minimum time that the changelog must keep a record, in milliseconds. Null means forever. */
   readonly retentionMs: number | null;
-  /** How long the changelog must keep earlier values of a key, too. */
+  /** How long the changelog must keep the earlier values of a key, in addition to the latest value. */
   readonly historyMs?: number;
   /**
-   * The source topic of a table, if its records are byte for byte the store's rows. Rows that are missing from the
-   * changelog can be read from this topic.
+   * The source topic of a table. Set only if its records have exactly the same bytes as the store's rows. Rows that are
+   * missing from the changelog can be read from this topic.
    */
   readonly source?: TopicName;
   open(parts: StoreParts): S;

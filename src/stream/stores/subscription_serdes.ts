@@ -5,7 +5,7 @@ import type { AnySerde, Serde } from "../serdes/serde.ts";
 import { bytesOfId, idOfBytes } from "./rows/key_codec.ts";
 import type { Subscriber } from "./subscription_store.ts";
 
-/** Sent by the task of a left row to the task of the right row that it references. */
+/** A message from the task of a left row to the task that holds the referenced right row. */
 export interface Subscription extends Subscriber {
   /** The key of the left row. */
   readonly key: unknown;

@@ -1,6 +1,6 @@
 /**
- * For each row of one table, the rows of another table that reference it. A foreign-key join keeps this store next to
- * the referenced table.
+ * Maps each right row of a foreign-key join to the left rows that reference it. The join keeps this store next to the
+ * right table.
  */
 
 import type { AnySerde } from "../serdes/serde.ts";

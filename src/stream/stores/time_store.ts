@@ -1,7 +1,7 @@
 /**
- * A store whose rows have a key and a time. The time is the start of a window, the end of a session, or the timestamp
- * of a record that waits for a join. Rows expire as stream time advances, exactly when they would become invisible in
- * Kafka Streams.
+ * A store whose rows have a key and a time. The time is a window's start, a session's end, or the timestamp of a record
+ * that waits for a join. Rows expire as stream time advances. They expire at exactly the time at which Kafka Streams
+ * would hide them.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -26,7 +26,7 @@ export interface TimeStoreOptions {
   readonly valueSerde: AnySerde;
   /** How long rows are kept, in milliseconds of stream time. Null keeps them until they are removed explicitly. */
   readonly retentionMs: number | null;
-  /** How many bytes of a changelog's key hold {@link TimeRow.second}: 4 for windows and joins, 8 for sessions. */
+  /** The size of {@link TimeRow.second} in a changelog key, in bytes: 4 for windows and joins, and 8 for sessions. */
   readonly secondBytes: 4 | 8;
   /** The length of the windows, if all have the same length. */
   readonly windowMs?: number;
@@ -35,8 +35,8 @@ export interface TimeStoreOptions {
 export interface TimeRow<V> {
   readonly time: number;
   /**
-   * The secondary sort number of the row. It is the start time for a session, a sequence number for records with the
-   * same time, and 0 for a window.
+   * The secondary sort key of the row. For a session, it is the start time. For records with the same time, it is a
+   * sequence number. For a window, it is 0.
    */
   readonly second: number;
   readonly value: V;
@@ -176,8 +176,8 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The earliest time for which rows are still stored. Expired sessions are dropped in large time steps, as in Kafka
-   * Streams. Until then, such a session accepts no records but is still emitted when it closes.
+   * The earliest time for which rows are still stored. As in Kafka Streams, expired sessions are dropped in large time
+   * steps. An expired session that is not dropped yet accepts no records, but is still emitted when it closes.
    */
   get #firstHeld(): number {
     const { retentionMs, secondBytes } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * A table that keeps the earlier values of its rows (KIP-889). A late change is inserted among the others by its
- * timestamp, unless it is older than the history.
+ * A table that keeps the earlier values of its rows (KIP-889). A late change is inserted into the row's history at its
+ * timestamp. A change that is older than the retained history is not stored.
  */
 
 import { bytesOfHeld, type Held, type Timed, ValueCodec } from "./rows/cell.ts";
@@ -16,7 +16,8 @@ export interface VersionedOptions extends Omit<KeyValueOptions, "source"> {
 }
 
 /**
- * The result of a change. "late" means older than the latest value of its key; "expired" means older than the history.
+ * The result of a change. "late" means that the change is older than the latest value of its key. "expired" means that
+ * it is older than the retained history.
  */
 export type Placed = "latest" | "late" | "expired";
 
@@ -63,7 +64,10 @@ export class VersionedStore<K, V> implements Store {
     this.#totals = parts.totals({ observedMs: -1 });
   }
 
-  /** Returns the latest value of a key, or its value at `asOfMs`. Also returns null for times before the history. */
+  /**
+   * Returns the latest value of a key, or its value at `asOfMs`. Returns null if there is no value, or if `asOfMs` is
+   * older than the retained history.
+   */
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
     let [version] = this.#until(keyId, Infinity);
@@ -85,7 +89,8 @@ export class VersionedStore<K, V> implements Store {
     if (!this.#set(keyId, held, timestamp)) return "expired";
     this.#log(keyId, { held, timestamp });
     if (last === undefined || last.timestamp <= timestamp) return "latest";
-    // Logs the latest value again, because compaction keeps only the last record of a key.
+    // Writes the latest value to the changelog again, after the late value. Compaction keeps only the last record of a
+    // key, so that record must hold the latest value.
     this.#log(keyId, last);
     return "late";
   }
@@ -99,8 +104,8 @@ export class VersionedStore<K, V> implements Store {
   }
 
   /**
-   * Writes a version to the changelog at once. Changes are not merged until the commit, because the changelog needs
-   * every version.
+   * Writes a version to the changelog at once. It does not collect and merge changes until the next commit, because the
+   * changelog needs every version.
    */
   #log(keyId: string, { held, timestamp }: Omit<Version, "id">): void {
     this.#parts.changed(bytesOfId(keyId), held === null ? null : bytesOfHeld(held), timestamp);

@@ -33,7 +33,7 @@ export class AsyncWork {
     if (open < 0 || full < 0) this.wake();
   }
 
-  /** Whether records have been in progress since the last call and none has finished. */
+  /** Whether the steps have had records in progress since the last call, but have finished none of them. */
   isStuck(): boolean {
     const isStuck = !this.isIdle && this.#finishedBefore === this.#finishedCount;
     this.#finishedBefore = this.isIdle ? -1 : this.#finishedCount;
@@ -46,7 +46,7 @@ export class AsyncWork {
     this.#wake = Promise.withResolvers();
   }
 
-  /** Resolves when no step's queue is full. Calls `check` after each wake-up; it throws if the task has ended. */
+  /** Resolves when no step's queue is full. Calls `check` after each wake-up. `check` throws if the task has ended. */
   async untilReady(check: () => void): Promise<void> {
     while (this.#fullCount > 0) {
       await this.#wake.promise;

@@ -20,8 +20,8 @@ function textOf(marks: Iterable<readonly [string, Mark]>): string {
 }
 
 /**
- * Parses the marks that {@link textOf} wrote. Returns none for other text, because other clients may commit any
- * metadata for the group.
+ * Parses the marks that {@link textOf} wrote. Returns an empty list for any other text, because other clients may
+ * commit arbitrary metadata for the group.
  */
 function marksIn(text: string): [name: string, ms: number][] {
   let found: unknown = null;
@@ -77,8 +77,8 @@ export class Marks {
   }
 
   /**
-   * Yields changelog records, by store, for the marks that changed since the last call and do not fit into
-   * {@link text}.
+   * Yields a changelog record for each store whose marks have changed since the last call. This happens only if the
+   * marks do not fit into {@link text}.
    */
   *changes(): Generator<readonly [store: string, key: Uint8Array, value: Uint8Array]> {
     if (textOf(this.#marks).length <= MAX_TEXT_LENGTH) return;

@@ -32,8 +32,8 @@ export class OperatorTime {
   }
 
   /**
-   * Advances the time after the task's time limit was raised: to the largest timestamp seen, up to that limit. The new
-   * time is at least `leastMs`.
+   * Advances the time after the task's time limit was raised. The new time is the largest timestamp seen, capped at
+   * that limit. In any case, the new time is at least `leastMs`.
    */
   catchUp(leastMs: number): void {
     const ms = Math.max(leastMs, Math.min(this.#seen.ms, this.#limit.ms));

@@ -1,6 +1,6 @@
 /**
- * One partition of one subtopology. It does no I/O: its host gives it records and the time, writes its records to
- * topics, and commits when {@link Task.flush} has resolved.
+ * A task processes one partition of one subtopology. It does no I/O itself. Its host supplies the input records and the
+ * time, and writes the output records to topics. The host commits when {@link Task.flush} has resolved.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -23,8 +23,8 @@ import { Timers } from "./timers.ts";
 import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "../graph/topology.ts";
 
 /**
- * A record that did not parse, or for which the program threw. When a wall-clock timer threw, the topic is empty, the
- * offset is -1, and the timestamp is the timer's time.
+ * A record that could not be parsed, or that made the program throw. A failure can also come from a wall-clock timer.
+ * The topic is then empty, the offset is -1, and the timestamp is the timer's time.
  */
 export interface Failure {
   readonly topic: string;
@@ -36,13 +36,16 @@ export interface Failure {
 export interface TaskHost {
   /** Sends a record to a sink topic, a repartition topic or a changelog. */
   send(topic: string, record: SinkRecord): void;
-  /** Called when a record fails. If it returns, the record is skipped; if it throws, the task ends. */
+  /** Called when a record fails. If the callback returns, the record is skipped. If it throws, the task ends. */
   failed(failure: Failure): void;
   /** Called for a record that arrived too late for a window, a join or a versioned table. */
   late?(late: LateRecord): void;
   /** Receives a record with a problem that does not fail the record. */
   warn?(problem: RecordProblem): void;
-  /** Throws when a topic would reject a record, so that the error counts as a failure of its source record. */
+  /**
+   * Throws if a topic would reject an output record. The error then counts as a failure of the source record that
+   * produced it.
+   */
   check?(topic: string, record: SinkRecord): void;
   /** How long the host waits for an asynchronous step, in milliseconds. */
   readonly stepTimeoutMs?: number;
@@ -137,7 +140,7 @@ export class Task implements TaskParts {
 
   /**
    * Compiles the task's steps. Call it after the stores are restored, because processors may use the stores at once. If
-   * it was not called, the first record calls it.
+   * the caller omits this call, the steps are compiled when the first record arrives.
    */
   start(): void {
     if (this.#steps.size > 0) return;
@@ -223,7 +226,7 @@ export class Task implements TaskParts {
     this.#state.log(this.wallMs);
   }
 
-  /** Times that the task needs when another instance continues it; they are committed with its offsets. */
+  /** The saved times that another instance needs to continue this task. They are committed with the task's offsets. */
   get marks(): string {
     return this.#state.marks.text;
   }
@@ -299,8 +302,8 @@ export class Task implements TaskParts {
     const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
       one.includes(topic)
     );
-    // Normalizes keys only if the topic and all topics joined with it are internal. In an external topic, the producers
-    // determine a key's bytes, and therefore its partition.
+    // Normalizes keys only if this topic is internal and is joined only with internal topics. In an external topic, the
+    // producers determine a key's bytes, and therefore its partition.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;

@@ -37,8 +37,8 @@ export interface TaskParts {
   /** Observes the timestamp of the record that a source has read. Throws when the timestamp is invalid. */
   see(timestamp: number): void;
   /**
-   * Reports that the operator with this store drops the current record, because the operator's time is already
-   * `timeMs`.
+   * Reports that the current record is late and is dropped. `store` identifies the operator that drops it, and `timeMs`
+   * is that operator's current time.
    */
   late(store: string, timeMs: number): void;
   /** Reports a problem with the current record. `problem` is one of the warning texts in record_problems.ts. */
@@ -55,11 +55,11 @@ export interface TaskParts {
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   send(topic: string, record: SinkRecord): void;
   readonly work: AsyncWork;
-  /** Runs `act` on behalf of an earlier record. If `act` throws, that record has failed. */
+  /** Runs `act` on behalf of an earlier record. If `act` throws, the error counts as a failure of that record. */
   resume(topic: string, record: SourceRecord, act: () => void): void;
   /**
-   * Wraps a step so that its failures are reported to the host, and the caller can pass on more records. The wrapper
-   * throws only if the failure ends the task.
+   * Wraps a step so that its failures are reported to the host. The caller can then continue with other records. The
+   * wrapper throws only if the failure ends the task.
    */
   guarded(step: Step): Step;
 }

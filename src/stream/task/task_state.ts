@@ -1,6 +1,6 @@
 /**
- * The state of a task: its stores and its saved times (`Marks`). A standby copy has the same state without a running
- * task, and updates it from the changelogs.
+ * The state of a task: its stores and its saved times (`Marks`). A standby copy holds the same state, but runs no task.
+ * It updates the state from the changelogs.
  */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -65,7 +65,10 @@ export class TaskState {
     return this.#stores.get(name);
   }
 
-  /** Keeps the rows in a database, starting with the database's existing rows. Called before the first change. */
+  /**
+   * Makes `database` the storage for the rows. The database's existing rows become the initial content. Call it before
+   * the first change.
+   */
   attach(database: Database, summary: StateSummary | null): void {
     for (const [name, rows] of this.#rows) rows.attach(database.table(name));
     for (const [name, totals] of Object.entries(this.#totals)) Object.assign(totals, summary?.totals[name]);
@@ -89,8 +92,8 @@ export class TaskState {
   }
 
   /**
-   * Applies a record from a table's topic. The task has already processed this record, but it is missing from the
-   * changelog.
+   * Applies a record from a table's topic. The task has already processed this record, but the changelog does not
+   * contain it.
    */
   takeOver(store: string, { key, value, timestamp }: Row): void {
     // Skips records that a task rejects, because they changed no row when they were processed.

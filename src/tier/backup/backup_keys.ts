@@ -1,6 +1,6 @@
 /**
- * The key prefix of the backups that are needed, besides the segments, to rebuild a cluster. It never collides with a
- * topic's folder name.
+ * The key prefix of backups. Rebuilding a cluster needs these backups as well as the segments. The prefix never
+ * collides with a topic's folder name.
  */
 
 export const BACKUP = "backup/";
@@ -24,8 +24,8 @@ export function schemasFolder(clusterId: string): BackupFolder {
 }
 
 /**
- * Returns the backup folder for partition end offsets. It has one object per broker, covering the partitions that the
- * broker led.
+ * Returns the backup folder for partition end offsets. The folder has one object per broker, which covers the
+ * partitions that this broker led.
  */
 export function endsFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/ends/`;
@@ -36,7 +36,10 @@ export function clusterOfBackup(key: string): string {
   return key.slice(BACKUP.length).split("/", 1)[0]!;
 }
 
-/** Whether a key names a complete object: stores also list uploads that were in progress when a process ended. */
+/**
+ * Whether a key names a complete object. A store's listing also includes the unfinished uploads of processes that have
+ * exited.
+ */
 export function isWholeBackup(key: string): boolean {
   return /\/ends\/\d+$|\.checkpoint$/.test(key);
 }

@@ -1,7 +1,8 @@
 /**
- * Stores successive versions of a backup file, each as `TERM_EPOCH-OFFSET.checkpoint` in the file's folder. The current
- * version is the one with the highest term, then epoch, then offset, among the terms of this cluster's history. So
- * versions from a deposed writer, or from a period that a restore has discarded, are ignored.
+ * Stores successive versions of a backup file. Each version is named `TERM_EPOCH-OFFSET.checkpoint` and is stored in
+ * the file's folder. Only versions from the terms of this cluster's history count. They are ordered by term, then
+ * epoch, then offset, and the last one is current. This ignores versions from a deposed writer, and versions from a
+ * period that a restore has discarded.
  */
 
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -51,7 +52,7 @@ export class StoredVersions {
     }
     const whole = versionsIn([...keys.add(key)], rights.history);
     const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
-    // Removes only older versions. A version from a term that this node does not know yet sorts as newer, so it is
+    // Removes only older versions. If this node does not know a version's term yet, that version sorts as newer and is
     // kept.
     for (const old of keys) {
       if (compareVersions(old, oldest) >= 0 || !rights.mayRemove(old)) continue;

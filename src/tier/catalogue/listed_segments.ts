@@ -15,7 +15,7 @@ import { readManifests } from "./read_manifests.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 
 export interface ListedSegments {
-  /** The segments whose batches are all there, by key. */
+  /** The segments that have all their batches, by key. */
   readonly segments: ReadonlyMap<string, SegmentEntry>;
   /** The listed objects of the incomplete segments, by key. */
   readonly incomplete: Map<string, IncompleteSegment>;
@@ -31,8 +31,8 @@ export interface ListedSegmentsOptions {
   readonly store: ObjectStore;
   readonly logger: Logger;
   /**
-   * The partition's start offset. Segments that end at or before it are being deleted, so their missing objects are not
-   * damage.
+   * The partition's start offset. Segments that end at or before this offset are being deleted. If their objects are
+   * missing, that does not count as damage.
    */
   readonly start: number;
   /** The keys of the manifests and indexes that a read has found damaged. */
@@ -40,8 +40,8 @@ export interface ListedSegmentsOptions {
 }
 
 /**
- * Sorts the listed segments into readable and incomplete ones. Reads the manifests of segments that are not in `known`
- * or may be corrupt. Throws StoreError.
+ * Classifies the listed segments as readable or incomplete. Reads a segment's manifest if the segment is not in
+ * `known`, or if it may be corrupt. Throws StoreError.
  */
 export async function readListedSegments(
   listed: ReadonlyMap<string, SegmentObjects>,
@@ -88,7 +88,7 @@ export async function readListedSegments(
 
 /**
  * Checks that a segment's data is completely stored, by reading its last byte. Returns false if an object is missing.
- * Throws StoreError, also if the object is truncated.
+ * Throws StoreError if the object is truncated or the store fails.
  */
 export async function hasAllBatches(
   store: ObjectStore,

@@ -27,8 +27,8 @@ export class ListingSchedule {
   }
 
   /**
-   * Whether a listing has run late enough to include all objects of former leaders. A store may list new objects with a
-   * delay.
+   * Whether the store was listed late enough to show all objects that former leaders stored. An early listing may lack
+   * some, because a store may list new objects with a delay.
    */
   get hasWaited(): boolean {
     return this.#hasListedAgain;
@@ -51,9 +51,9 @@ export class ListingSchedule {
   }
 
   /**
-   * Whether a listing is due. A periodic full listing (a sweep) finds leftover and vanished objects. A second listing
-   * follows soon after the first, which may be incomplete. Listings are also more frequent while records are missing,
-   * because somebody may restore them.
+   * Whether a listing is due. There are three reasons for a listing. A periodic full listing (a sweep) finds leftover
+   * and vanished objects. The first listing may be incomplete, so a second one follows soon. While records are missing,
+   * listings are more frequent, because somebody may restore the records.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
     const isWatching = !this.#hasListedAgain || this.#hasDoubt || hasGaps;
@@ -66,7 +66,8 @@ export class ListingSchedule {
   }
 
   /**
-   * Runs `task` to list the objects, and updates the schedule. `task` must list all objects if it is passed `isFull`.
+   * Runs `task` to list the objects, and updates the schedule. If its argument `isFull` is true, `task` must list all
+   * objects.
    */
   async list(
     { hasGaps }: { readonly hasGaps: boolean },

@@ -14,7 +14,7 @@ export const INDEXES = ".indexes";
 export const MANIFEST = ".rsm-manifest";
 
 // The following objects exist only in Sluice, not in Aiven's plugin. Their names begin with a letter, so they are
-// listed after all segments. Only the start markers of earlier releases begin with their offset instead.
+// listed after all segments. The exception is start markers from earlier releases, whose names begin with their offset.
 
 /** The suffix of a start marker: an empty object whose name contains the partition's start offset. */
 const START = ".log-start";

@@ -17,7 +17,7 @@ export interface PartitionObjects {
   /** The keys of start markers. */
   readonly starts: readonly string[];
   readonly discards: readonly StoredObject[];
-  /** The keys of objects that a different copy of the cluster has stored, in a term outside this cluster's history. */
+  /** The keys of objects that another copy of the cluster has stored. Their terms are not in this cluster's history. */
   readonly foreign: readonly string[];
   /** The keys of all other objects, such as unfinished uploads. */
   readonly others: readonly string[];

@@ -15,8 +15,8 @@ export interface Summary {
   /** The term of the cluster's history in which the summary was stored. */
   readonly term: string;
   /**
-   * The first offset that the store is known to have held. A later record that is gone without a recorded deletion
-   * counts as missing.
+   * The first offset that the store is known to have held. Any later record counts as missing if it has disappeared and
+   * no deletion was recorded.
    */
   readonly firstOffset: number;
   /** The names of the start markers. */
@@ -41,8 +41,8 @@ export function encodeSummary(summary: Summary): Uint8Array {
 }
 
 /**
- * Reads a partition's summary. Returns null if there is none for `history`, or an error message if it is corrupt.
- * Throws StoreError.
+ * Reads a partition's summary. Returns null if `history` has no summary. Returns an error message if the summary is
+ * corrupt. Throws StoreError.
  */
 export async function readSummary(
   store: ObjectStore,
@@ -60,8 +60,9 @@ export async function readSummary(
 }
 
 /**
- * Whether Apache Kafka stored any of the `newer` segments, which are those missing from the summary. If so, the summary
- * cannot prove that records were lost, because Kafka's retention deletes segments without leaving a start marker.
+ * Whether Apache Kafka stored any of the `newer` segments. These are the segments that the summary does not list. If
+ * Kafka stored one, the summary cannot prove that records were lost. Kafka's retention may have deleted them, because
+ * it leaves no start marker.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
   return newer.some(({ id }) => fieldsOfId(id) === null);

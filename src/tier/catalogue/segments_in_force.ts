@@ -1,15 +1,20 @@
 /**
- * Decides which of a partition's stored segments hold its records. Segments can overlap for three reasons: each leader
- * ends its segments at different offsets, a deposed leader may still have been copying, and after an unclean election
- * some stored records no longer belong to the partition. Leader epochs resolve overlaps: from the offset where a later
- * leader's records begin, they replace the records of earlier leaders.
+ * Decides which of a partition's stored segments hold its records. Segments can overlap for three reasons. First, each
+ * leader ends its segments at different offsets. Second, a deposed leader may still have been copying. Third, after an
+ * unclean election, some stored records no longer belong to the partition.
+ *
+ * Leader epochs resolve the overlaps. A later leader's records replace those of earlier leaders, from the later
+ * leader's first offset on.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
 import type { KnownEpochs } from "../../log/files/leader_epoch_cache.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 
-/** The offset range of a stored segment that belongs to the partition and that no other segment replaces. */
+/**
+ * The valid offset range of a stored segment. The records in this range belong to the partition, and no other segment
+ * replaces them.
+ */
 export interface SegmentInForce<S extends SegmentEntry = SegmentEntry> {
   readonly segment: S;
   readonly from: number;
@@ -39,16 +44,16 @@ export function segmentsInForce<S extends SegmentEntry>(
 ): SegmentInForce<S>[] {
   const ordered = [...stored].sort((a, b) =>
     lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset ||
-    // Sorts an empty segment after a non-empty one with the same range. If lost records reappear, they then win over
-    // the empty placeholder.
+    // Sorts an empty segment after a non-empty one with the same range. An empty segment is a placeholder for lost
+    // records. If those records reappear, they take precedence over it.
     Number(a.sizeBytes === 0) - Number(b.sizeBytes === 0)
   );
   const inForce: SegmentInForce<S>[] = [];
   let covering: SegmentEntry | null = null;
   for (const segment of ordered) {
     const from = startOf(segment);
-    // A leader writes each offset only once. So if it stored a segment again, perhaps after a restart, both copies have
-    // the same records.
+    // A leader may have stored a segment twice, perhaps after a restart. Both copies then have the same records,
+    // because a leader writes each offset only once.
     const isRepeated = covering !== null && lastEpoch(covering) === lastEpoch(segment) &&
       segment.endOffset <= covering.endOffset;
     const to = Math.min(segment.endOffset, endInLog(segment, lineage));
@@ -89,8 +94,8 @@ export function indexOfOffset(inForce: readonly SegmentInForce[], offset: number
 }
 
 /**
- * Returns the first valid offset of a segment. It is above the base offset if leading records were deleted before the
- * upload; the first epoch then starts later.
+ * Returns the first valid offset of a segment, which is the start of its first epoch. This is above the base offset if
+ * the segment's first records were deleted before the upload.
  */
 export function startOf({ baseOffset, epochs }: SegmentEntry): number {
   return Math.max(baseOffset, epochs[0]!.startOffset);

@@ -1,6 +1,7 @@
 /**
  * Tracks one partition's state in remote storage: its segments, its start offset, and the records that leaders have
- * discarded. Each listing may correct this state, because a store may list new objects late and responses may be lost.
+ * discarded. This state can be wrong, because a store may list new objects late and responses may be lost. Each listing
+ * corrects it as needed.
  */
 
 import type { Uuid } from "../../core/ids.ts";
@@ -39,13 +40,13 @@ export interface StoredSegmentsParts extends RemovalParts {
 }
 
 /**
- * The minimum number of known segments that a partial listing covers. With three objects per segment, they fit on one
- * page of the listing.
+ * The minimum number of known segments that a partial listing covers. Each segment has three objects, so all these
+ * objects fit on one page of the listing.
  */
 const LISTED_SEGMENTS = 250;
 /**
- * Limits how outdated the stored summary may be. One unsaved change is allowed per this many segments, up to
- * {@link MAX_UNSUMMARIZED} changes.
+ * Limits how outdated the stored summary may be. The number of segments divided by this value is the allowed number of
+ * unsaved changes. At most {@link MAX_UNSUMMARIZED} changes are allowed.
  */
 const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
@@ -97,7 +98,10 @@ export class StoredSegments {
     return this.#discards.size > 0;
   }
 
-  /** Whether the cluster's history now includes a term whose objects the last listing ignored as foreign. */
+  /**
+   * Whether the cluster's history has gained a term since the last listing, and that listing ignored objects of this
+   * term as foreign.
+   */
   get isHistoryChanged(): boolean {
     return [...this.#foreignTerms].some((term) => this.#parts.rights.history.has(term));
   }
@@ -136,9 +140,9 @@ export class StoredSegments {
   }
 
   /**
-   * Updates the known state from a listing of the store. It lists the newest segments and all segments with records
-   * from `offset` on; older ones are known from the summary. With offset 0, it lists everything and also finds orphans.
-   * Throws StoreError.
+   * Updates the known state from a listing of the store. The listing covers the newest segments, and all segments that
+   * have records at or after `offset`. Older segments are known from the summary. If `offset` is 0, the listing covers
+   * everything and also finds orphans. Throws StoreError.
    */
   async list(offset: number): Promise<void> {
     this.#followHistory();
@@ -182,8 +186,8 @@ export class StoredSegments {
   }
 
   /**
-   * Resets all state when a term has disappeared from the history. This can happen on a read-only node, which follows
-   * whichever cluster writes.
+   * Resets all state when a term has disappeared from the history. This can happen on a read-only node, because it
+   * adopts the history of the cluster that currently writes to the store.
    */
   #followHistory(): void {
     const [before, { history }] = [this.#history, this.#parts.rights];
@@ -229,7 +233,7 @@ export class StoredSegments {
     this.isFirstOffsetCertain = true;
   }
 
-  /** Stores the summary if it is too many changes behind. Throws StoreError. */
+  /** Stores the summary if it has too many unsaved changes. Throws StoreError. */
   async summarize(): Promise<void> {
     const { store, rights } = this.#parts;
     const changes = this.#unsummarized;
@@ -289,7 +293,8 @@ export class StoredSegments {
   }
 
   /**
-   * Removes earlier start markers and, unless `keepsOrphans`, the objects that no segment needs. Throws StoreError.
+   * Removes earlier start markers. Also removes the objects that no segment needs, unless `keepsOrphans` is set. Throws
+   * StoreError.
    */
   async removeNeedless({ keepsOrphans }: { readonly keepsOrphans: boolean }): Promise<void> {
     for (const key of this.#starts) {
@@ -305,15 +310,16 @@ export class StoredSegments {
   }
 
   /**
-   * Raises the partition's start offset by storing a start marker, which later leaders also follow. Throws StoreError.
+   * Raises the partition's start offset. Stores a start marker, so that later leaders also use the new offset. Throws
+   * StoreError.
    */
   async raiseStart(offset: number): Promise<void> {
     if (offset > this.start) await this.#mark(offset);
   }
 
   /**
-   * Lowers the partition's start offset to `offset`: stores a new start marker and discards the higher ones. Later
-   * leaders also follow it. Throws StoreError.
+   * Lowers the partition's start offset to `offset`. Stores a new start marker and discards the higher markers, so that
+   * later leaders also use the new offset. Throws StoreError.
    */
   async lowerStart(offset: number): Promise<void> {
     await this.#mark(offset);

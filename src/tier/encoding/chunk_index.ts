@@ -76,10 +76,11 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
 }
 
 /**
- * Encodes the chunk sizes for a manifest, compressed with zstd and then Base64-encoded.
+ * Encodes the chunk sizes for a manifest. The result is compressed with zstd and then Base64-encoded.
  *
- * The fields are: the count, a base size, the byte width of a difference, each size's difference from the base, and the
- * last size in full. The base is the minimum of all sizes except the last. A single size directly follows the count.
+ * Each size except the last is stored as its difference from a base, which is the smallest of these sizes. The fields
+ * are: the count, the base, the byte width of a difference, the differences, and the last size in full. If there is
+ * only one size, it directly follows the count.
  */
 function encodeSizes(sizes: readonly number[]): string {
   const [last, others] = [sizes.at(-1) ?? 0, sizes.slice(0, -1)];

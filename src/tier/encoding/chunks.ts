@@ -39,9 +39,9 @@ export interface ChunkedContentOptions extends ChunkFormat {
 }
 
 /**
- * Presents a segment as object content made of compressed or encrypted chunks. Each chunk is compressed twice: once to
- * compute the object's size, which the store needs in advance, and once for the upload. The segment is too large to
- * keep the first result in memory.
+ * Presents a segment as object content that consists of compressed or encrypted chunks. Each chunk is compressed twice.
+ * The first pass computes the object's size, which the store needs in advance. The second pass produces the upload. The
+ * result of the first pass is not kept, because a segment is too large for memory.
  */
 export class ChunkedContent implements ObjectContent {
   readonly index: ChunkIndex;

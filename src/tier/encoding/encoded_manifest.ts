@@ -21,7 +21,10 @@ export interface SegmentEncoding {
    * {@link KeyRing.wrap}.
    */
   readonly encryption: { readonly dataKey: string; readonly aad: Uint8Array } | null;
-  /** The byte range of each index: `stored` in the actual object, and `plain` as it would be without encryption. */
+  /**
+   * The byte ranges of each index. `stored` is the range in the actual object. `plain` is the range that the index
+   * would have without encryption.
+   */
   readonly indexes: readonly { readonly plain: ObjectRange; readonly stored: ObjectRange }[];
 }
 
@@ -59,7 +62,7 @@ function encryptionIn(fields: ManifestFields): SegmentEncoding["encryption"] {
   return { dataKey: String(fields.value("dataKey")), aad };
 }
 
-/** Converts the manifest of a plain segment to that of a segment with this encoding. */
+/** Adds the given encoding to the manifest of a plain segment. */
 export function encodedManifest(
   plain: Uint8Array,
   { chunks, isCompressed, encryption }: Omit<SegmentEncoding, "indexes">,
@@ -78,7 +81,7 @@ export function encodedManifest(
   }));
 }
 
-/** Recomputes the byte ranges of the indexes after each non-empty index has changed in size by `more` bytes. */
+/** Recomputes the byte ranges of the indexes, assuming that each non-empty index changes in size by `more` bytes. */
 function movedIndexes(fields: ManifestFields, more: number) {
   const ranges: Record<string, JsonRange> = {};
   const indexes: { plain: ObjectRange; stored: ObjectRange }[] = [];

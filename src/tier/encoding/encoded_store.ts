@@ -47,7 +47,7 @@ export interface EncodedStoreParts {
   readonly format: SegmentFormat;
 }
 
-/** How many recently read chunks are cached for readers whose next read starts in the same chunk. */
+/** The number of recently read chunks that are cached. They help a reader whose next read starts in the same chunk. */
 const KEPT_CHUNKS = 4;
 const COPY_BYTES = 512 * 1024;
 
@@ -67,8 +67,8 @@ interface Written extends ChunkFormat {
 export class EncodedStore extends StoreLayer {
   readonly #parts: EncodedStoreParts;
   /**
-   * Compressed and encrypted segments, by key without suffix. A segment is added when its manifest is read, which
-   * readers always do first.
+   * The compressed and encrypted segments, by key without suffix. A segment is added when its manifest is read. Readers
+   * always read the manifest before the other objects.
    */
   readonly #encoded = new Map<string, KnownSegment>();
   /** The segments that are being stored. */

@@ -1,7 +1,7 @@
 /**
- * The marker that ends a backup copy of a segment's encoding parameters. The copy is appended to the index object, so
- * that the batches stay readable if the manifest is lost. Aiven's plugin reads indexes by range and never sees the
- * copy.
+ * The marker at the end of a backup copy of a segment's encoding parameters. This copy is appended to the index object,
+ * so that the batches stay readable if the manifest is lost. Aiven's plugin never sees the copy, because it reads only
+ * the byte ranges of the indexes.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -11,7 +11,10 @@ import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_
 const MARK = encodeUtf8("sluice-encoding-1");
 const LENGTH_BYTES = 4;
 
-/** Appends to the indexes a manifest that contains only the encoding, followed by that manifest's length and a mark. */
+/**
+ * Appends a copy of the encoding to the indexes. The copy is a manifest that contains only the encoding. The manifest's
+ * length and a marker follow it.
+ */
 export function withEncodingCopy(
   indexes: Uint8Array,
   encoding: Omit<SegmentEncoding, "indexes">,

@@ -1,7 +1,7 @@
 /**
- * The prefix of an object that is encrypted as a whole, such as a backup. A line with the encrypted data key follows,
- * then the encrypted content. The object's name is authenticated too, so that one object cannot be substituted for
- * another.
+ * The prefix of an object that is encrypted as a whole, such as a backup. After the prefix come a line with the
+ * encrypted data key, and then the encrypted content. The object's name is authenticated too, so that one object cannot
+ * be substituted for another.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";

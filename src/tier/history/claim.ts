@@ -28,7 +28,8 @@ export interface Claim {
   readonly renewal: string;
   readonly renewalMs: number;
   /**
-   * The time and term at which this cluster took the store over from another copy of the cluster; null if it never did.
+   * The time and term at which this cluster replaced another copy of the cluster as the store's writer. Null if that
+   * never happened.
    */
   readonly takeover: { readonly wallMs: number; readonly term: string } | null;
 }

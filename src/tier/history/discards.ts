@@ -1,7 +1,7 @@
 /**
- * A leader's decision that stored objects are not part of its partition. This happens after an unclean election, or
- * after a restore within a term. The decision is stored next to the objects, so that readers without the leader's log
- * follow it too.
+ * A leader's decision that certain stored objects are not part of its partition. A leader makes this decision after an
+ * unclean election, or after a restore within a term. The decision is stored next to the objects, so that it also
+ * applies to readers that lack the leader's log.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -17,8 +17,8 @@ import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
 import { startOf } from "../catalogue/segments_in_force.ts";
 
 /**
- * Maps a segment's object name, without folder and suffix, to the offset from which its records are discarded. A
- * discarded start marker maps to 0.
+ * For each segment, the first offset of its discarded records. The key is the object name without folder and suffix. A
+ * discarded start marker has the value 0.
  */
 export type Discards = ReadonlyMap<string, number>;
 
@@ -30,8 +30,8 @@ export function encodeDiscards(discards: Discards): Uint8Array {
 }
 
 /**
- * Reads a `.discards` object. Returns an empty map if it was removed after the listing. Throws StoreError, also if it
- * is corrupt.
+ * Reads a `.discards` object. Returns an empty map if the object was removed after the listing. Throws StoreError if
+ * the object is corrupt or the store fails.
  */
 export async function readDiscards(store: ObjectStore, { key, sizeBytes }: StoredObject): Promise<Discards> {
   try {

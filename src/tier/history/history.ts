@@ -1,9 +1,10 @@
 /**
- * Tells which copy of a cluster has stored an object. A history is a cluster's list of terms, and the id in an object's
- * name contains the term in which it was stored.
+ * Identifies the copy of a cluster that stored an object. A history is a cluster's list of terms. Each object's name
+ * has an id, and that id contains the term in which the object was stored.
  *
- * Such an id is a UUID of version 8: the term (6 bytes), a mark (2), the CRC of a segment's last batch (4), and 4
- * random bytes. Kafka and earlier releases generate ids of version 4. Their objects belong to every history.
+ * The id is a version 8 UUID. It holds the term (6 bytes), a mark (2 bytes), the CRC of a segment's last batch (4
+ * bytes), and 4 random bytes. Kafka and earlier releases of Sluice generate version 4 UUIDs. Their objects belong to
+ * every history.
  */
 
 import { toHex } from "../../core/bytes/hex.ts";
@@ -31,8 +32,8 @@ export function newObjectId({ term, lastCrc }: IdFields, random: Pick<Random, "b
 const scratch = new Uint8Array(16);
 
 /**
- * Extracts the term and the CRC from an object id. Returns null for a purely random id, as Kafka and earlier releases
- * generate.
+ * Extracts the term and the CRC from an object id. Returns null for a purely random id, which comes from Kafka or an
+ * earlier release.
  */
 export function fieldsOfId(id: Uuid): IdFields | null {
   writeUuid(id, scratch);

@@ -1,7 +1,7 @@
 /**
  * Compares stored segments with a local log. Within one term of the cluster's history, an offset and a leader epoch
- * identify a record. A restored cluster reuses epochs for different records, so segments of earlier terms are also
- * compared by a batch CRC.
+ * identify a record. Across terms they do not, because a restored cluster reuses epochs for different records. So for
+ * segments of earlier terms, the CRC of a batch is compared too.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -67,8 +67,8 @@ export async function divergingSegments(
 }
 
 /**
- * Finds the first offset at or after `from` where the segment and the log differ: the leader epochs are different, or
- * only one of them has the offset.
+ * Finds the first offset at or after `from` where the segment and the log differ. They differ at an offset if their
+ * leader epochs are different, or if only one of them contains the offset.
  */
 function endOfSameEpochs(segment: SegmentEntry, log: PartitionLog, from: number): number {
   const end = Math.max(from, Math.min(segment.endOffset, log.logEndOffset));
@@ -84,8 +84,8 @@ function endOfSameEpochs(segment: SegmentEntry, log: PartitionLog, from: number)
 }
 
 /**
- * Whether a stored segment and the local log have the same batch at `offset`; null if either has no batch there. `crc`
- * is the CRC of the stored batch, if known. Throws StoreError.
+ * Whether a stored segment and the local log have the same batch at `offset`. Returns null if one of them has no batch
+ * there. `crc` is the CRC of the stored batch, if known. Throws StoreError.
  */
 export async function hasSameBatch(
   { store, partition, log }: Comparison,

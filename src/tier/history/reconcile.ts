@@ -57,8 +57,8 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
       end = Math.max(end, (await BatchSurvey.of(store, surveyed, log.context)).segment.endOffset);
     } catch (error) {
       if (!(error instanceof DamagedObjectError)) throw error;
-      // The corrupt object is kept. The log continues after the object's first offset, so that this offset is reported
-      // as missing.
+      // The corrupt object is kept. The log resumes just after the object's first offset, so that this offset is later
+      // reported as missing.
       end = baseOffsetOf(key) + 1;
     }
   }
@@ -66,8 +66,8 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
 }
 
 /**
- * Restarts a log that was lost with its disk at the end of its records in remote storage. Otherwise new records would
- * reuse the stored offsets.
+ * Handles a log that was lost with its disk. The new log starts where the records in remote storage end. Otherwise new
+ * records would reuse the stored offsets.
  */
 export async function continueBehindStore(parts: Reconciliation): Promise<void> {
   const { log, logger } = parts;

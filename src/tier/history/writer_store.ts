@@ -29,7 +29,10 @@ export interface WriterStoreParts {
   /** True while this node's metadata are certainly recent. */
   readonly isInTouch: () => boolean;
   readonly renewalMs: () => number;
-  /** Whether objects from before a takeover at `takeoverMs` are still protected from removal. */
+  /**
+   * Whether the objects that existed before a takeover are still protected from removal. `takeoverMs` is the time of
+   * that takeover.
+   */
   readonly isHeld: (takeoverMs: number) => boolean;
 }
 
@@ -39,8 +42,8 @@ export interface WriterStoreParts {
  */
 const LEASE_RENEWALS = 4;
 /**
- * How many leases must pass without a renewal before a takeover from a writer that was seen alive. The wait is long,
- * because that writer may only be restarting.
+ * The wait before a takeover if the other writer was seen alive, as a number of leases without a renewal. The wait is
+ * long, because that writer may only be restarting.
  */
 const RIVAL_LEASES = 15;
 
@@ -151,7 +154,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
-    // Records the check before the renewal. A full store rejects the renewal, but removals must still work.
+    // Records the check before renewing the claim. If the store is full, it rejects the renewal, but this node must
+    // still be allowed to remove objects.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
     if (decision === null || isOwn && isRenewed && decision.state === claim.state) return;
     this.#onChecked(await this.#write(decision, history), { beganMs, history });
@@ -170,8 +174,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Reads the claim, and throws if it is corrupt. Once it has been corrupt for a whole lease, it is treated as a
-   * released claim of another cluster copy.
+   * Reads the claim, and throws if it is corrupt. If the claim stays corrupt for a whole lease, it is treated as a
+   * claim that another copy of the cluster has released.
    */
   async #read(): Promise<Claim | null> {
     const { store, clusterId, renewalMs } = this.#parts;
@@ -215,9 +219,9 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
-      // The claim is from an earlier term of this history. If this node held it, only the controller has changed, and
-      // the claim continues. Otherwise the cluster has crashed, or this node is a copy of a live cluster. So the new
-      // claim is tentative, and a live cluster can contest it.
+      // The claim is from an earlier term of this history. If this node held the claim, only the controller has
+      // changed, and the claim continues. If this node did not hold it, either the cluster has crashed or this node is
+      // a copy of a live cluster. The new claim is then tentative, so that a live cluster can contest it.
       return own === null ? { state: "tentative", takeover } : this.#continued(claim);
     }
     const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
@@ -229,8 +233,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
       ? silentMs >= RIVAL_LEASES * leaseMs
       : claim.state === "released" || silentMs >= leaseMs;
     if (!isOver) return null;
-    // An expired claim from an earlier term of this history is not a takeover: one of this cluster's own delayed
-    // requests has stored it.
+    // Replacing an expired claim from an earlier term of this history is not a takeover. That claim was stored by a
+    // delayed request of this same cluster.
     return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
   }
 

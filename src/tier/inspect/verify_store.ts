@@ -1,6 +1,7 @@
 /**
- * Verifies remote storage: each segment matches its manifest, all batch checksums and the indexes are valid, no offsets
- * are missing between segments, and no object is unused. It only reads. A cluster may use the store meanwhile.
+ * Verifies remote storage. Each segment must match its manifest, and all batch checksums and indexes must be valid. No
+ * offsets may be missing between segments, and no object may be unused. The verification only reads, so a cluster may
+ * use the store meanwhile.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -56,8 +57,8 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   const folder = `${topic}-${topicId}/${index}`;
   report.counts.partitions++;
   for (const [key, reason] of faults) report.damage(key, reason);
-  // Reports only the gaps that no other finding explains. Segments with missing batches and unreadable manifests are
-  // reported by their object names instead.
+  // Reports only the gaps that no other finding explains. If a segment has missing batches or an unreadable manifest,
+  // its object name is reported instead of a gap.
   const described = segmentsInForce(partition.withoutBatches.map((key) => segments.get(key)!), ANY_LINEAGE);
   for (
     const { from, to } of faults.size > 0 ? [] : missingIn(partition).flatMap((gap) => gapsIn(described, gap))

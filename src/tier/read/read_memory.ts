@@ -1,7 +1,7 @@
 /**
- * Manages the memory that all reads from remote storage share, and the queue of reads that wait for it. A loaded range
- * of batches (a `Stretch`) is kept for a while until it is consumed, even if other reads wait. Otherwise slow readers
- * would evict each other's data.
+ * Manages the memory that all reads from remote storage share, and the queue of reads that wait for this memory. A
+ * loaded range of batches (a `Stretch`) that has not been consumed yet is protected for a limited time. It is not
+ * evicted during that time, even if other reads are waiting. Otherwise slow readers would evict each other's data.
  */
 
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -12,8 +12,8 @@ import type { Stretch } from "./stretch.ts";
 /** The memory limit for all batches that were loaded from remote storage. */
 const MAX_BYTES = 96 * 1024 * 1024;
 /**
- * How long loaded batches that are not consumed yet are protected from eviction. `UNUSED_MS` is the idle time after
- * which they are always dropped.
+ * How long loaded batches are protected from eviction while they have not been consumed. After `UNUSED_MS` without use,
+ * batches are always dropped.
  */
 const UNREAD_MS = 10_000;
 const UNUSED_MS = 30_000;
@@ -71,7 +71,8 @@ export class ReadMemory {
   }
 
   /**
-   * Queues `read`. If other reads are waiting, it gets fewer than `wantedBytes`. Returns false when the queue is full.
+   * Queues `read`. If other reads are waiting, this read may load fewer bytes than `wantedBytes`. Returns false if the
+   * queue is full.
    */
   add(read: StretchRead, wantedBytes: number): boolean {
     if (this.#waiting.length >= this.#limits.waiting()) return false;
@@ -122,7 +123,7 @@ export class ReadMemory {
     if (!isIdle) this.#timer ??= this.#platform.timers.after(CHECK_MS, () => this.#check());
   }
 
-  /** How many bytes the first waiting read may read. */
+  /** The number of bytes that the first read in the queue may load. */
   get #nextBytes(): number {
     return this.#waiting.length > 1 ? STRETCH_BYTES : this.#waiting[0]!.wantedBytes;
   }

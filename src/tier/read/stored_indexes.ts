@@ -65,8 +65,8 @@ export class StoredIndexes {
   }
 
   /**
-   * Returns an offset in the segment such that all earlier records of the segment are older than `timestampMs`. Throws
-   * StoreError.
+   * Returns an offset in the segment at which a search for `timestampMs` can start. All records of the segment before
+   * that offset are older than `timestampMs`. Throws StoreError.
    */
   async offsetBefore(segment: SegmentEntry, timestampMs: Long): Promise<number> {
     const decode = (bytes: Uint8Array) => TimeIndex.decode(segment.baseOffset, bytes);
@@ -126,8 +126,8 @@ export class StoredIndexes {
         return null;
       });
       if (first !== null) return first;
-      // Retries by reading the whole object, which bypasses the caches. The object's length then shows whether it is
-      // truncated or the first request just failed.
+      // Retries by reading the whole object, which bypasses the caches. The object's length then shows the cause:
+      // either the object is truncated, or only the first request failed.
       const bytes = (await store.get(key)).subarray(position, position + byteLength);
       const second = bytes.length === byteLength ? verified(bytes) : null;
       if (second === null) throw new DamagedObjectError(key, `${part} index`);
@@ -147,7 +147,7 @@ function isFault(error: unknown): error is StoreError {
 }
 
 /**
- * Turns the error for a missing or corrupt index into null, so that the segment is read from its beginning. Rethrows
+ * Returns null if the error reports a missing or corrupt index. The segment is then read from its beginning. Rethrows
  * other errors.
  */
 function withoutIndex(error: unknown): null {

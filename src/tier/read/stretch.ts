@@ -39,8 +39,8 @@ export class Stretch implements StretchPlace {
     this.endPosition = place.endPosition;
     this.bytes = bytes;
     this.#aborted = aborted;
-    // Bases the index on the first batch instead of `from`, because `bytes` may begin with earlier batches. Those were
-    // deleted, or replaced by another segment.
+    // Starts the index at the first batch in `bytes`, which may lie before `from`. Batches before `from` are still in
+    // the buffer, but no longer count: they were deleted, or another segment replaces them.
     this.#index = new OffsetIndex(bytes.length === 0 ? place.from : new BatchView(bytes).baseOffset);
     let indexedAt = 0;
     const cursor = new BatchCursor(bytes);
@@ -56,8 +56,8 @@ export class Stretch implements StretchPlace {
   }
 
   /**
-   * Returns the first offset at or after `offset` in a non-empty batch; null if compaction has left no more records in
-   * this range.
+   * Returns the first offset at or after `offset` that lies in a non-empty batch. Returns null if compaction has
+   * removed all remaining records of this range.
    */
   nextRecords(offset: number): number | null {
     const cursor = new BatchCursor(this.bytes, this.#index.positionFor(offset));
@@ -69,7 +69,8 @@ export class Stretch implements StretchPlace {
 
   /**
    * Returns whole batches of at most `maxBytes` in total, starting with the batch that holds `offset`. With
-   * `minOneBatch`, the first batch is returned even if it is larger. Batches from `endOffset` on are left out.
+   * `minOneBatch`, the first batch is returned even if it exceeds `maxBytes`. Batches at or after `endOffset` are left
+   * out.
    */
   batchesFrom(
     offset: number,

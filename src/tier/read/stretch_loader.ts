@@ -20,8 +20,8 @@ import { Stretch, type StretchPlace } from "./stretch.ts";
 export const STRETCH_BYTES = 2 * 1024 * 1024;
 /**
  * The read size for a sequential reader. It is larger than the default, because a bucket has the same latency for small
- * and large reads. Even larger reads would need a new buffer each time, which blocks other work: copying 8 MiB took 5
- * ms, but 2 MiB only 0.15 ms.
+ * and large reads. It is not larger still, because each read would then need a new buffer, and that blocks other work.
+ * In a measurement, copying 8 MiB took 5 ms, but copying 2 MiB took only 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
 
@@ -48,8 +48,8 @@ export class StretchLoader {
   }
 
   /**
-   * Loads about `byteLength` bytes of batches that include `offset`. `before` is the previously loaded range that ends
-   * at `offset`, if known; it saves an index look-up. Throws StoreError.
+   * Loads about `byteLength` bytes of batches, including the batch that holds `offset`. `before` is the previously
+   * loaded range that ends at `offset`, if known. Passing it saves an index look-up. Throws StoreError.
    */
   async load(offset: number, before: StretchPlace | undefined, byteLength = STRETCH_BYTES): Promise<Stretch> {
     const inForce = await this.#parts.inForce();
@@ -148,28 +148,28 @@ export class StretchLoader {
   }
 
   /**
-   * Returns the aborted transactions with records in a loaded range, ordered by their last offset. Sluice lists a
-   * transaction in each segment that has its records. Kafka lists it only in the segment with its abort marker, so
-   * later segments are searched too.
+   * Returns the aborted transactions that have records in a loaded range, ordered by their last offset. Sluice lists a
+   * transaction in the index of every segment that has records of the transaction. Kafka lists it only in the segment
+   * that has the abort marker. So later segments are searched too.
    */
   async #abortedIn(parts: readonly SegmentInForce[], place: StretchPlace): Promise<TxnIndexEntry[]> {
     /**
-     * The transactions by the offset of their abort marker. The first entry found wins, because the earliest segment
-     * knows best where the transaction began.
+     * The transactions, keyed by the offset of their abort marker. The first entry found is kept, because the earliest
+     * segment has the most accurate start offset of the transaction.
      */
     const found = new Map<number, TxnIndexEntry>();
     for await (const entry of this.#abortedFrom(parts, place)) {
       if (entry.firstOffset < place.to && !found.has(entry.lastOffset)) found.set(entry.lastOffset, entry);
-      // Stops the search: all transactions that end later began at or after this entry's last stable offset, which is
-      // beyond the range.
+      // Stops the search, because this entry's last stable offset is beyond the range. Any transaction that ends later
+      // began at or after that offset, so it has no records in the range.
       if (entry.lastStableOffset >= place.to) break;
     }
     return [...found.values()].sort((one, two) => one.lastOffset - two.lastOffset);
   }
 
   /**
-   * Yields the aborted transactions from the indexes of the range's own segment, then of the later segments, then of
-   * the local log.
+   * Yields the aborted transactions from three sources, in this order: the index of the range's own segment, the
+   * indexes of later segments, and the local log.
    */
   async *#abortedFrom(
     parts: readonly SegmentInForce[],
@@ -193,15 +193,16 @@ export class StretchLoader {
 }
 
 /**
- * Returns the end position of a read that starts at `position`, aligned to a multiple of `byteLength`. Readers that
- * began at different positions then soon request identical ranges, which hit the cache.
+ * Returns the end position of a read that starts at `position`. The end is aligned to a multiple of `byteLength`. As a
+ * result, readers that began at different positions soon request identical ranges, which the cache can serve.
  */
 function endOfRead(position: number, byteLength: number): number {
   return (Math.floor((position + STRETCH_BYTES / 2) / byteLength) + 1) * byteLength;
 }
 
 /**
- * Returns an error text if a valid batch cannot belong to this segment, judging by its offset or CRC; otherwise null.
+ * Checks the offset and CRC of a valid batch against this segment. Returns an error text if the batch cannot belong to
+ * the segment, and null if it can.
  */
 function strangeness(
   { lastOffset, crc }: BatchView,

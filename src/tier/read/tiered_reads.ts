@@ -34,7 +34,7 @@ export interface TieredReadsParts {
   readonly clock: Clock;
   /**
    * Returns the local log start offset, at which reads from remote storage end. Later records must come from the local
-   * log, because the store may have records that a new leader does not yet know to be committed.
+   * log. The store may have them too, but a new leader may not know yet that they are committed.
    */
   readonly endOffset: () => number;
   /** Called when a background read has finished or failed. */
@@ -42,7 +42,7 @@ export interface TieredReadsParts {
   readonly onFailed: (error: StoreError) => void;
 }
 
-/** After a failed read, further reads fail at once for this long before the store is tried again. */
+/** How long reads fail at once after a failed read. After this time, the store is tried again. */
 const RETRY_MS = 1_000;
 
 /** Reads from the store since the broker became the partition's leader. */

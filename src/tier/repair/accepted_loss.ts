@@ -1,6 +1,6 @@
 /**
- * Records an operator's decision to accept the loss of missing records. An empty segment replaces them, like a segment
- * that compaction has emptied. Every reader of the store then skips these offsets.
+ * Records an operator's decision to accept the loss of missing records. An empty segment is stored in place of the
+ * records. It looks like a segment that compaction has emptied, so every reader of the store skips these offsets.
  */
 
 import type { NodeId } from "../../core/ids.ts";

@@ -21,7 +21,10 @@ const INDEX_INTERVAL_BYTES = 4096;
 export interface SurveyedSegment {
   /** The segment's key, without a suffix. */
   readonly key: string;
-  /** The size of the batches according to the manifest; without a manifest, the size of their object. */
+  /**
+   * The size of the batches according to the manifest. If there is no manifest, it is the size of the object that holds
+   * the batches.
+   */
   readonly sizeBytes: number;
   /** Whether the segment's manifest has just been read, so that the store knows how to decode the segment. */
   readonly hasManifest: boolean;
@@ -108,8 +111,8 @@ export class BatchSurvey {
     const [marker, firstOffset] = [endTxnMarkerOf(batch), this.open.get(producerId)];
     if (marker === null || firstOffset === undefined) return;
     this.open.delete(producerId);
-    // Uses 0 as the last stable offset, which is unknown because earlier segments may have open transactions. This is
-    // safe: it only makes readers scan more segments.
+    // Uses 0 as the last stable offset. The real value is unknown, because earlier segments may have open transactions.
+    // Using 0 is safe: it only makes readers scan more segments.
     if (marker.aborted) this.aborted.push({ producerId, firstOffset, lastOffset, lastStableOffset: 0 });
   }
 }

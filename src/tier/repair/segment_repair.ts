@@ -58,8 +58,9 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     ...segment,
     ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
   };
-  // Orders the writes so that no reader combines an old manifest with new indexes, or the reverse. If a valid manifest
-  // exists, the indexes are emptied first and written last.
+  // Orders the writes so that a reader never combines an old manifest with new indexes, or a new manifest with old
+  // indexes. If a valid manifest exists, the index object is first emptied, then the manifest is written, and then the
+  // new indexes.
   await store.put(key + INDEXES, stored === undefined ? indexes : contentOf(new Uint8Array(0)));
   await store.put(key + MANIFEST, contentOf(encodeManifest(partition, repaired)));
   if (stored !== undefined) await store.put(key + INDEXES, indexes);

@@ -56,8 +56,8 @@ export class StoreDamage {
   }
 
   /**
-   * Selects the segments to read from by calling `select`. A corrupt segment is left out if other segments have all its
-   * records.
+   * Chooses the segments that serve reads. `select` computes the valid ranges of a given list of segments. A corrupt
+   * segment is left out if other segments have all its records.
    */
   choose(
     segments: readonly SegmentEntry[],

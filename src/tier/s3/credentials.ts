@@ -1,7 +1,7 @@
 /**
  * Chooses the source of the credentials for S3 and MSK, in this order: the configs, a web identity, the profile, the
- * container and the instance. AWS's providers then get the credentials. AWS's own provider chain is not used, because
- * it tries the next source after a failure, and that source may hold somebody else's credentials.
+ * container and the instance. The AWS provider for that source then gets the credentials. AWS's own provider chain is
+ * not used. After a failure, the chain tries the next source, which may hold somebody else's credentials.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -30,7 +30,7 @@ const SOURCE_TIMEOUT_MS = 30_000;
 export interface CredentialSources extends ProfileFiles {
   /** The credentials from the broker's configs; null if they come from another source. */
   readonly given: AwsCredentials | null;
-  /** A role that is assumed with the token in a file (EKS). */
+  /** An IAM role that is assumed with a token from a file, as on EKS. */
   readonly webIdentity:
     | { readonly roleArn: string; readonly tokenFile: string; readonly sessionName: string }
     | null;
@@ -57,8 +57,8 @@ export class CredentialFinder {
   readonly #sources: CredentialSources;
   readonly #parts: FinderParts;
   /**
-   * The cached credentials, with the content of the profile files at that time. A change of the files invalidates the
-   * cache.
+   * The cached credentials, and the content that the profile files had when the credentials were obtained. A change of
+   * the files invalidates the cache.
    */
   #cached: { readonly files: string; readonly credentials: TemporaryCredentials } | null = null;
 
@@ -129,8 +129,8 @@ export class CredentialFinder {
     const what = `credentials of the profile "${name}"`;
     const { tokenService, instanceEndpoint } = this.#sources;
     const usesInstance = credentialSource === "Ec2InstanceMetadata";
-    // Rejects instance metadata here if it is disabled, because AWS's provider ignores AWS_EC2_METADATA_DISABLED for a
-    // profile's `credential_source`.
+    // If the instance metadata service is disabled, rejects a profile that uses it. AWS's provider would not do so,
+    // because it ignores AWS_EC2_METADATA_DISABLED for a profile's `credential_source`.
     if (usesInstance && instanceEndpoint === null) {
       throw new StoreError(
         `${what}: credential_source is ${credentialSource}, and instance metadata is disabled`,

@@ -13,8 +13,8 @@ export interface BucketSettings {
   /** The location of the store, in the form `s3://BUCKET/PREFIX`. */
   readonly url: string;
   /**
-   * The bucket's region. Null selects the profile's region, or else Amazon's default. A null `endpoint` falls back in
-   * the same way.
+   * The bucket's region. If it is null, the profile's region is used. If the profile has none, Amazon's default is
+   * used. A null `endpoint` falls back in the same way.
    */
   readonly region: string | null;
   readonly endpoint: string | null;

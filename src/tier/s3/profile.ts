@@ -1,4 +1,7 @@
-/** The settings of a profile in `~/.aws/config` and `~/.aws/credentials` that decide how a bucket is reached. */
+/**
+ * The settings of an AWS profile that determine how to reach a bucket. They come from `~/.aws/config` and
+ * `~/.aws/credentials`.
+ */
 
 import type { Profiles } from "../../platform/aws.ts";
 

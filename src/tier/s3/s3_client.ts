@@ -1,6 +1,6 @@
 /**
- * Sends requests to S3 or a compatible service, and retries those that a busy service rejected. When the service
- * rejects a request for a wrong region, a wrong time or expired credentials, the retry uses corrected values.
+ * Sends requests to S3 or a compatible service. Retries a request if the service was busy. Also retries, with corrected
+ * values, if the request had a wrong region, a wrong time or expired credentials.
  */
 
 import { createHash } from "node:crypto";
@@ -44,8 +44,8 @@ export interface S3Request {
   /** The maximum size of the response; 64 MiB by default. */
   readonly maxBytes?: number;
   /**
-   * A buffer for the response, with exactly the response's size. The response may still be returned in a different
-   * buffer.
+   * A buffer for the response. It must have exactly the response's size. The client may ignore it and return a
+   * different buffer.
    */
   readonly into?: Uint8Array | undefined;
   /** Optional lower limits for this request, which replace {@link TRIES} and {@link TIMEOUT_MS}. */
@@ -83,7 +83,10 @@ const CREDENTIALS_ENDED: ReadonlySet<string> = new Set([
   "InvalidToken",
   "TokenRefreshRequired",
 ]);
-/** The smallest clock difference to the service that the client corrects. Services tolerate smaller differences. */
+/**
+ * The client corrects its time if its clock differs from the service's clock by at least this much. Services tolerate
+ * smaller differences.
+ */
 const SKEW_MS = 60_000;
 const BACKOFF = { firstMs: 200, maxMs: 5_000 };
 /** The minimum back-off after status 429: R2 and Google Cloud Storage accept one write per key per second. */
@@ -199,7 +202,7 @@ export class S3Client {
 
   /**
    * Converts an error response into a `Failure`. An object counts as missing only if the error code in the XML body
-   * says so, because a proxy may return 404 when it cannot reach the service.
+   * says so. Status 404 is not enough, because a proxy may return it when the service is unreachable.
    */
   #refused(what: string, { status, headers, text, place }: Refusal): Failure {
     // Google Cloud Storage gives the reason in Details.

@@ -17,7 +17,10 @@ import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
  * needs 256 parts, well below the limit of 10,000.
  */
 const PART_BYTES = 8 * 1024 * 1024;
-/** Separates the object key from the upload id in the name under which an unfinished multipart upload is listed. */
+/**
+ * The separator between the object key and the upload id. An unfinished multipart upload is listed under a name that
+ * has both parts.
+ */
 const UPLOAD = "?uploadId=";
 /** How many objects are removed at the same time. */
 const PARALLEL_REMOVALS = 16;
@@ -47,8 +50,8 @@ export class S3Store implements ObjectStore {
   }
 
   async #putInParts(key: string, content: ObjectContent): Promise<void> {
-    // Sends an empty body, because Google Cloud Storage requires a Content-Length, and only a body guarantees that
-    // header.
+    // Sends an empty body, because Google Cloud Storage requires a Content-Length header. That header may be omitted if
+    // the request has no body at all.
     const begun = await this.#client.text({
       method: "POST",
       key,
@@ -85,8 +88,9 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // Reports an unknown upload as a retriable error instead of a missing object. MinIO and R2 forget an upload once
-      // it is completed, even if the response was lost, and a new upload can succeed.
+      // Reports an unknown upload as a retriable error instead of a missing object, because a new upload can succeed.
+      // MinIO and R2 forget an upload once it is completed. So if their response is lost, the retry finds an unknown
+      // upload.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }

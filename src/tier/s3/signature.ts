@@ -7,7 +7,7 @@ import type { AwsCredentials } from "../../platform/aws.ts";
 
 export interface SignedRequest {
   readonly method: string;
-  /** The request URL. Its path and query must be percent-encoded in the same way as by {@link encodeKey}. */
+  /** The request URL. Its path and query must have the percent-encoding that {@link encodeKey} produces. */
   readonly url: URL;
   /** All these headers are signed. Their names must be in lower case. */
   readonly headers: Readonly<Record<string, string>>;

@@ -5,7 +5,10 @@ import type { AwsCredentials, IssuedCredentials } from "../../platform/aws.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { StoreError } from "../store/object_store.ts";
 
-/** Credentials are renewed this long before they expire. The margin is at most a quarter of their lifetime. */
+/**
+ * Credentials are renewed this long before they expire. For short-lived credentials, the margin is reduced to a quarter
+ * of their lifetime.
+ */
 const RENEW_MS = 5 * 60_000;
 /**
  * The delay before a failed renewal is retried. It is also the minimum time that credentials are used, even if they

@@ -1,6 +1,6 @@
 /**
- * Lists and aborts incomplete multipart uploads, whose parts appear in no other listing. Services and permissions
- * differ widely in their support for this housekeeping, so a failure is only logged.
+ * Lists and aborts incomplete multipart uploads. The parts of such uploads appear in no other listing. A failure is
+ * only logged, because many services and permission settings do not fully support this cleanup.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -35,8 +35,8 @@ export class UnfinishedUploads {
   }
 
   /**
-   * Lists the unfinished uploads under `prefix`. It reads only the first page; later calls find the rest once these
-   * uploads are aborted.
+   * Lists the unfinished uploads under `prefix`. Reads only the first page. Once the uploads on that page are aborted,
+   * later calls find the remaining ones.
    */
   async list(prefix: string): Promise<Upload[]> {
     if (this.#isPaused) return [];
@@ -60,8 +60,8 @@ export class UnfinishedUploads {
     try {
       await this.#client.send({ method: "DELETE", key, query: { uploadId } });
     } catch (error) {
-      // Ignores a missing upload. A lifecycle rule of the bucket, or an earlier request whose response was lost, may
-      // have removed it.
+      // Ignores a missing upload. A lifecycle rule of the bucket may have removed it. An earlier request may also have
+      // removed it, if the response to that request was lost.
       if (!(error instanceof StoreError && error.isMissing)) this.#pause("abort", error);
     }
   }

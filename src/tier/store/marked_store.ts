@@ -1,10 +1,10 @@
 /**
- * A store wrapper that checks for this cluster's marker, an empty object named after the cluster. An unmounted folder
- * or a wrong bucket looks empty. Without the check, stored records would count as gone, and local segments would be
- * deleted after an upload to the wrong place.
+ * A store wrapper that checks for this cluster's marker, an empty object named after the cluster. The check is needed
+ * because an unmounted folder or a wrong bucket looks empty. Stored records would then count as gone. Also, segments
+ * would be uploaded to the wrong place, and their local copies would be deleted.
  *
- * Each node records where it found the marker, and then rejects a store without it. A new node also rejects such a
- * store if other nodes of its cluster have found the marker.
+ * Each node records where it found the marker. From then on, it rejects a store that lacks the marker. A new node also
+ * rejects such a store if other nodes of its cluster have found the marker.
  */
 
 import { DiskError } from "../../platform/disk.ts";
@@ -27,8 +27,8 @@ import type { StoreNote } from "./store_note.ts";
  */
 export const CLUSTERS = "clusters/";
 /**
- * The marker that stands for other clusters that use the store without a marker of their own. These are Kafka clusters,
- * which can share a bucket.
+ * A placeholder marker for clusters that use the store but write no marker themselves. These are Kafka clusters, which
+ * can share a bucket.
  */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
 
@@ -108,8 +108,8 @@ export class MarkedStore extends StoreLayer {
   async #check(action: string): Promise<void> {
     if (this.#isFound && !this.#isFolder) return;
     try {
-      // Concurrent calls share one check until the marker is found. A second check could mistake this cluster's first
-      // objects for those of another cluster.
+      // Until the marker is found, concurrent calls share one check. A second, parallel check could see this cluster's
+      // first objects and conclude that they belong to another cluster.
       if (this.#isFound) await this.#findMark();
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {

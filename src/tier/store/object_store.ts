@@ -1,6 +1,7 @@
 /**
- * The destination of closed segments: a flat space of objects, such as a bucket. An object appears whole or not at all,
- * and is never changed, only replaced. All failures are {@link StoreError}; callers retry, so a store need not.
+ * The storage for closed segments: a flat space of objects, such as a bucket. An object appears either completely or
+ * not at all. It can be replaced, but not modified. All failures are {@link StoreError}. Callers retry after a failure,
+ * so a store does not have to.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -36,7 +37,7 @@ export interface ObjectContent {
 export interface StoredObject {
   readonly key: string;
   readonly sizeBytes: number;
-  /** When the object was stored, in Unix milliseconds. */
+  /** The time at which the object was stored, in Unix milliseconds. */
   readonly storedMs: number;
 }
 
@@ -58,13 +59,13 @@ export interface ObjectStore {
   /** Stores an object; resolves when it is durable. */
   put(key: string, content: ObjectContent): Promise<void>;
   /**
-   * Returns exactly the bytes of `range`, or the whole object without a range. For a range, the store may write the
-   * bytes to `into` and return it. `into` must be as long as the range.
+   * Returns exactly the bytes of `range`. If `range` is omitted, returns the whole object. For a range, the store may
+   * write the bytes to the buffer `into` and return that buffer. `into` must have the same length as the range.
    */
   get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
   /** The objects whose keys begin with `prefix`, which ends with a slash. */
   list(prefix: string, options?: ListOptions): Promise<StoredObject[]>;
-  /** Lists the top-level folders: the distinct parts of all keys before the first slash. */
+  /** Lists the top-level folders. A folder is the part of a key before the first slash; each folder is listed once. */
   folders(): Promise<string[]>;
   /** Removes an object; nothing happens when it is absent. */
   remove(key: string): Promise<void>;
@@ -72,8 +73,8 @@ export interface ObjectStore {
   removeFolder(prefix: string): Promise<void>;
   /**
    * Makes the batches of a compressed or encrypted segment readable without its manifest. `key` has no suffix. Resolves
-   * with the decoded size of the batches, or with null if the segment appears to be plain. Only stores that can encode
-   * segments need this method.
+   * with the decoded size of the batches, or with null if the segment appears to be neither compressed nor encrypted.
+   * Only stores that can encode segments need this method.
    */
   openWithoutManifest?(key: string): Promise<number | null>;
 }

@@ -26,8 +26,8 @@ export interface StoreSettings extends BucketSettings {
 }
 
 /**
- * Opens the configured store. A node that writes passes a `logger`, which enables the cleanup of unfinished uploads and
- * receives its failures. Other callers pass null.
+ * Opens the configured store. A node that writes to the store passes a `logger`. This enables the cleanup of unfinished
+ * uploads, and failures of that cleanup are logged there. Other callers pass null.
  */
 export async function openStore(
   settings: StoreSettings,

@@ -47,7 +47,10 @@ export class ReadCache {
     this.#written = this.#try(() => parts.disk.removeAside(parts.path));
   }
 
-  /** Reads the entry `name`, into `into` if that is given. Returns null if the entry is not cached. */
+  /**
+   * Reads the entry `name`. If the buffer `into` is given, the bytes are written there. Returns null if the entry is
+   * not cached.
+   */
   async get(name: string, into?: Uint8Array): Promise<Uint8Array | null> {
     const entry = this.#entries.get(name);
     const file = this.#file;

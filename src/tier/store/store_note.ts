@@ -41,14 +41,17 @@ export class StoreNote {
     return this.#terms;
   }
 
-  /** Whether the node last wrote to its store from another directory. If so, this directory may be a copy. */
+  /**
+   * Whether the node used a different data directory when it last wrote to its store. If so, this directory may be a
+   * copy.
+   */
   get isElsewhere(): boolean {
     return this.#writtenFrom !== this.#directory;
   }
 
   /**
-   * Saves the terms of the cluster's history. With `hasWritten`, also records this directory as the one from which the
-   * node writes to the store. Throws `DiskError`.
+   * Saves the terms of the cluster's history. If `hasWritten` is true, also records that the node uses this directory
+   * when it writes to the store. Throws `DiskError`.
    */
   async writeTerms(
     terms: readonly string[],

@@ -38,8 +38,8 @@ export async function rebuildCluster(
   try {
     checkEmpty(context, directory);
     const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
-    // Records the URL of the remote storage in the data directory. Otherwise a node that is started with a mistyped URL
-    // would use an empty location as its remote storage.
+    // Saves the URL of the remote storage in the data directory, so that a mistyped URL is detected when the node
+    // starts. Otherwise the node would use an empty location as its remote storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }
@@ -53,8 +53,8 @@ export async function rebuildCluster(
 }
 
 /**
- * Throws if a segment at the end of a partition has an unreadable manifest. Otherwise new records would reuse the
- * offsets of that segment and replace its records.
+ * Throws if a segment at the end of a partition has an unreadable manifest. If the rebuild continued, new records would
+ * reuse the offsets of that segment and replace its records.
  */
 function checkEnds({ partitions }: StoredCluster): void {
   for (const { faults, inForce, deletedTo } of partitions) {

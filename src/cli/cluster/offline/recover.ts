@@ -117,8 +117,8 @@ async function showOrRecover(
 }
 
 /**
- * Validates --lost. Each listed node must be a voter, the remaining voters must be too few to elect a leader, and no
- * listed node may accept a connection.
+ * Validates --lost. Each listed node must be a voter, and must not accept a connection. The remaining voters must be
+ * too few to elect a leader.
  */
 async function checkLost(
   { platform: { network } }: CliContext,

@@ -38,7 +38,7 @@ export function decodeCoordinatorRecord(
   if (kind === undefined) throw new DecodeError(`unknown key type ${number}`);
   const [keyMessage, valueMessage] = kind;
   const type = keyMessage.name.replace(/Key$/, "");
-  // Decodes the key with its only layout. The int16 before the key is the record type, not a version.
+  // Decodes the key, which has only one version. The int16 before the key is the record type, not a version.
   const decodedKey = codecOf(keyMessage, keyMessage.versions.min).decode(reader);
   checkEnd(reader, keyMessage.name);
   if (value === null) return { type, key: decodedKey, value: null };

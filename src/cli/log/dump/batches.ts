@@ -18,7 +18,7 @@ export interface BatchDumpOptions {
   readonly batchesOnly: boolean;
   /** The first offset to dump. */
   readonly from: number;
-  /** Called for each problem, after all output that precedes the problem has been printed. */
+  /** Called for each problem. All output that precedes the problem is printed before the call. */
   readonly onProblem: (position: number, what: string) => Promise<void>;
 }
 
@@ -75,8 +75,8 @@ async function dumpBatch(
 }
 
 /**
- * The offset range of a batch. A wrapper message of magic 0 or 1 stores only its last offset, so its records must be
- * read.
+ * Returns the offset range of a batch. For a wrapper message of magic 0 or 1, the records must be read, because the
+ * wrapper stores only its last offset.
  */
 function extentOf(batch: BatchView): Extent {
   if (!batch.isWrapper) return batch;

@@ -20,7 +20,8 @@ export interface DumpPrinter {
    */
   batch(batch: BatchView, position: number, extent: Extent): string;
   /**
-   * Formats a record. `decoded` is its decoded content, or the reason why decoding failed; null for ordinary topics.
+   * Formats a record. For an internal topic, `decoded` is the record's decoded content, or the reason why decoding
+   * failed. For an ordinary topic, `decoded` is null.
    */
   record(record: KafkaRecord, decoded: Decoded | string | null): string;
   /** Formats one entry of a file without batches, such as an index. `type` is the kind of entry. */

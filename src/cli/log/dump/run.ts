@@ -21,7 +21,8 @@ export async function runDump(options: DumpOptions, context: CliContext): Promis
 }
 
 /**
- * Identifies the kind of file from its path. Throws {@link UsageError} if data directories have no such kind of file.
+ * Identifies the kind of file from its path. Throws {@link UsageError} if this is not a kind of file that occurs in
+ * data directories.
  */
 function toDump(path: string, { process }: CliContext): KnownFile {
   const file = knownFile(path);
@@ -91,8 +92,8 @@ class Dump {
 }
 
 /**
- * Returns the partition that selects the decoder for a file. Metadata snapshots always count as `__cluster_metadata`,
- * because `bootstrap.checkpoint` lies outside any partition directory.
+ * Returns the partition that determines how a file is decoded. A metadata snapshot is always decoded as
+ * `__cluster_metadata`, whatever its path, because `bootstrap.checkpoint` is not inside a partition directory.
  */
 function decodedAs({ kind, partition }: KnownFile): KnownFile["partition"] {
   return kind === "metadata-snapshot" ? { topic: "__cluster_metadata", partition: 0 } : partition;

@@ -8,7 +8,10 @@ import { type CliContext, say } from "../../context.ts";
 import type { VerifyCommandOptions } from "./command.ts";
 import { reportOn } from "./findings.ts";
 
-/** Verifies a directory, and the directories of the machine's other brokers inside it. Resolves with the exit code. */
+/**
+ * Verifies a data directory. If it contains the directories of other brokers on this machine, those are verified too.
+ * Resolves with the exit code.
+ */
 export async function runVerify(options: VerifyCommandOptions, context: CliContext): Promise<number> {
   if (/^[a-z0-9]+:\/\//.test(options.directory)) {
     return await (await import("./store.ts")).verifyStoreAt(options, context);
@@ -60,8 +63,8 @@ function isInUse(disk: Disk, { dataDirectory }: VerifyPlan): boolean {
     disk.lockDirectory(dataDirectory).release();
     return false;
   } catch (error) {
-    // Only the error "locked" indicates a broker. Locking also fails on a read-only file system, where no broker can
-    // run.
+    // Only the error "locked" shows that a broker is using the directory. Locking can also fail because the file system
+    // is read-only, but no broker can run there.
     return error instanceof DiskError && error.code === "locked";
   }
 }

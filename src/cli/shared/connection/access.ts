@@ -1,6 +1,6 @@
 /**
- * Builds the connection settings of a command from all its sources: a file with Kafka's client configs, single
- * configs on the command line, and short flags for the most common ones.
+ * Builds the connection settings of a command from three sources: a file with Kafka's client configs, single configs on
+ * the command line, and short flags for the most common configs.
  */
 
 import { ClientConfig, type ClientConfigName, isSecretConfig } from "../../../config/client_config.ts";
@@ -28,7 +28,10 @@ export interface Access {
   readonly bootstrap: readonly string[] | null;
 }
 
-/** Parses the connection settings. Throws {@link UsageError}, which names the setting and contains no secret. */
+/**
+ * Parses the connection settings. Throws {@link UsageError} for an invalid setting. The error message names the
+ * setting, but never contains a secret.
+ */
 export async function accessOf(options: AccessOptions, context: CliContext): Promise<Access> {
   const { platform } = context;
   const config = await clientConfig(options, context);
@@ -86,8 +89,8 @@ export function clientSettings(options: AccessOptions, context: CliContext): Map
 }
 
 /**
- * Whether a PEM file contains a CA certificate in addition to the client's own, as the files from `sluice certificate`
- * do.
+ * Whether a PEM file contains a CA certificate in addition to the client's certificate. The files that `sluice
+ * certificate` creates contain both.
  */
 function holdsAuthority(path: string, { platform: { disk } }: CliContext): boolean {
   return disk.exists(path) && pemContent(readTextFile(disk, path)).certificates.length > 1;

@@ -29,7 +29,7 @@ export const accessFlags = {
   })),
 };
 
-/** The access flags for commands whose --config means a topic config. */
+/** The access flags for commands in which --config sets a topic config. */
 export const accessFlagsOfTopics = {
   ...accessFlags,
   clientConfig: optional(option("--command-config", file, { description })),

@@ -50,7 +50,7 @@ export function connectionFlagsWithTimeout(name: `--${string}`) {
 
 /** The flags of commands that print data from a cluster. */
 export const resultFlags = { ...connectionFlags, ...outputFlags };
-/** The connection flags for commands whose --config means a topic config. */
+/** The connection flags for commands in which --config sets a topic config. */
 export const connectionFlagsOfTopics = { ...placeFlags, ...accessFlagsOfTopics };
 
 export type ConnectionOptions = ValuesOf<typeof connectionFlags>;
@@ -89,7 +89,7 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
     if (options.clientConfig && options.clientConfig !== inUse.clientConfig) {
       throw new UsageError("--context and --config cannot be used together; use --set for single configs");
     }
-    // With --bootstrap, the broker addresses cached for the context are not used, because they may belong to different
+    // With --bootstrap, the context's cached broker addresses are ignored, because --bootstrap may point to different
     // brokers.
     return {
       options: { ...options, clientConfig: inUse.clientConfig },
@@ -204,8 +204,8 @@ function nobodyThere(
 }
 
 /**
- * Returns a hint that names the context in use. The user may have forgotten it, and expect to reach the cluster on this
- * machine.
+ * Returns a hint that names the context in use. The user may have forgotten that a context is active, and may expect to
+ * reach the cluster on this machine.
  */
 function contextHint(name: string): string[] {
   return [
@@ -215,7 +215,8 @@ function contextHint(name: string): string[] {
 }
 
 /**
- * A hint for very short timeouts. Kafka's tools read plain numbers as seconds, but Sluice reads them as milliseconds.
+ * Returns a hint if the timeout is very short. Kafka's tools read plain numbers as seconds, but Sluice reads them as
+ * milliseconds.
  */
 function shortTimeoutHint(timeoutMs: number): string[] {
   if (timeoutMs >= SHORT_TIMEOUT_MS) return [];

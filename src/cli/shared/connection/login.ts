@@ -1,6 +1,6 @@
 /**
- * How a command logs in: with Kafka's client configs, or with a user name and a password that is never passed as an
- * argument.
+ * How a command logs in: with Kafka's client configs, or with a user name and a password. The password is never passed
+ * as a command-line argument.
  */
 
 import type { ClientConfig } from "../../../config/client_config.ts";
@@ -79,8 +79,8 @@ export async function loginOf(
 }
 
 /**
- * Caches passwords, because a command may log in to brokers and to a schema registry. The key includes the password
- * command, because two contexts may have the same user with different passwords.
+ * Caches passwords, because a command may log in to brokers and to a schema registry. The cache key includes the
+ * command that supplies the password, because two contexts may have the same user with different passwords.
  */
 const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
 

@@ -1,6 +1,6 @@
 /**
- * Caches the broker addresses that were last seen for a context, so that the cluster is still found when its bootstrap
- * brokers are gone.
+ * Caches the broker addresses that were last seen for a context. With them, the cluster can still be found after its
+ * bootstrap brokers are gone.
  */
 
 import type { Cluster, MetBrokers } from "../../../client/cluster.ts";

@@ -52,8 +52,8 @@ export function mskLogin(config: ClientConfig, { platform, process }: CliContext
 }
 
 /**
- * Returns the AWS profile that `sasl.jaas.config` names. Throws for any other JAAS option, because ignoring it could
- * log in with the wrong identity.
+ * Returns the AWS profile that `sasl.jaas.config` names. Throws for any other JAAS option. If such an option were
+ * ignored, the client could log in with the wrong identity.
  */
 function profileOf(config: ClientConfig): string | undefined {
   const jaas = config.get("sasl.jaas.config");

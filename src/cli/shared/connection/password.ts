@@ -37,7 +37,10 @@ export async function readPassword(place: PasswordPlace, context: CliContext): P
   return password;
 }
 
-/** The first line that the program of `sasl.password.command` prints. Throws {@link CommandError} when it fails. */
+/**
+ * Runs the program in `sasl.password.command`, and returns the first line that it prints. Throws {@link CommandError}
+ * if the program fails.
+ */
 export async function passwordFromCommand(command: string): Promise<string> {
   const [program, ...args] = commandWords(command);
   const { programOutput } = await import("../../../platform/adapters/command_output.ts");

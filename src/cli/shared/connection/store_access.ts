@@ -1,4 +1,4 @@
-/** Access to a cluster's remote storage, for commands that read it without the cluster. */
+/** Access to a cluster's remote storage, for commands that read the storage directly and not through the brokers. */
 
 import { storeSettings } from "../../../tier/cluster/store_settings.ts";
 import type { ObjectStore } from "../../../tier/store/object_store.ts";

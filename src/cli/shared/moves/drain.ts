@@ -18,7 +18,7 @@ import { type Move, movesOfPlan } from "./moves.ts";
 
 /** The options for moving all replicas off a broker. */
 export interface DrainOptions extends ValuesOf<typeof drainFlags> {
-  /** Whether the broker is down. It is then not cordoned, because only a running broker can be. */
+  /** Whether the broker is down. Such a broker is not cordoned, because cordoning needs a running broker. */
   readonly isDown?: boolean;
   /** Partitions, as `topic-partition`, that cannot be moved because no replica is available. */
   readonly givenUp?: ReadonlySet<string>;
@@ -52,8 +52,8 @@ async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): 
 }
 
 /**
- * Upper limit of rounds in a drain. Each round moves the replicas that arrived on the broker during the previous round.
- * If replicas still arrive after the last round, something else is assigning them.
+ * The maximum number of rounds in a drain. Each round moves the replicas that arrived on the broker during the previous
+ * round. If replicas still arrive after the last round, something else must be assigning them to the broker.
  */
 const MAX_ROUNDS = 10;
 

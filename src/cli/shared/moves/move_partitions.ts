@@ -60,7 +60,10 @@ function check(action: string, outcomes: readonly Outcome[]): void {
   for (const outcome of outcomes) mustSucceed(`${action} on "${outcome.name}"`, outcome);
 }
 
-/** Waits until the partitions in `places` have moved, or all partitions if it is null. Then removes the throttle. */
+/**
+ * Waits until the partitions in `places` have moved. If `places` is null, waits for all partitions. Then removes the
+ * throttle.
+ */
 export function waitForMoves(
   cluster: Cluster,
   places: readonly TopicPartition[] | null,
@@ -115,7 +118,7 @@ function progressOfAll(moves: readonly ReassignmentProgress[], elapsedMs: number
   return `${humanBytes(movedBytes)} of ${humanBytes(wantedBytes)}${share}, ${Math.round(elapsedMs / 1000)} s`;
 }
 
-/** Throws when the controller does not know a named broker. */
+/** Throws if the controller does not know one of the brokers in `ids`. */
 export function checkBrokers(ids: Iterable<number>, known: ReadonlySet<number>): void {
   for (const id of ids) {
     if (known.has(id)) continue;

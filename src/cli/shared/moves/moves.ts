@@ -40,7 +40,7 @@ export function parseReplicasWanted(text: string): ReplicasWanted {
 
 export const replicasWanted = valueOf("TOPIC:PARTITION=ID,...", parseReplicasWanted);
 
-/** A partition of a plan, with the target log directories of its replicas, if they matter. */
+/** One partition in a reassignment plan. It may also specify a target log directory for each replica. */
 export interface PlannedReplicas extends ReplicasWanted {
   readonly directories: readonly DirectoryWanted[];
 }

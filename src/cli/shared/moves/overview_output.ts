@@ -1,6 +1,6 @@
 /**
- * Prints the state of a cluster: as tables on a terminal, and in a pipe as lines that each begin with their type, such
- * as "broker".
+ * Prints the state of a cluster. A terminal gets tables. A pipe gets lines, and each line begins with its type, such as
+ * "broker".
  */
 
 import type {

@@ -54,8 +54,8 @@ export async function takeOut(
       "Run the command again.",
     ]);
   }
-  // BROKER_ID_NOT_REGISTERED is not a failure. Kafka returns it for a node that is only a controller. It also occurs if
-  // an earlier request removed the node and its response was lost.
+  // BROKER_ID_NOT_REGISTERED is not a failure. Kafka returns this error for a node that is only a controller. The error
+  // also occurs if an earlier request already removed the node, but the response to that request was lost.
   const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!isGone) mustSucceed(`remove node ${node}`, removed);
   const hint = `It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`;
@@ -68,8 +68,8 @@ export async function takeOut(
 }
 
 /**
- * Moves all replicas off the broker. If the broker is down, partitions without an in-sync copy elsewhere are lost,
- * which requires --yes.
+ * Moves all replicas off the broker. If the broker is down, each partition without an in-sync replica on another broker
+ * is lost. The user must accept that loss with --yes.
  */
 async function empty(
   cluster: Cluster,

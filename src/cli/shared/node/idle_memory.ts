@@ -1,9 +1,9 @@
-/** An idle node releases the memory of unused code. */
+/** Lets an idle node release the memory that holds unused program code. */
 
 import type { Clock, Timers } from "../../../platform/platform.ts";
 import type { Process } from "../../../platform/process.ts";
 
-/** The interval of checks whether the node is idle. */
+/** How often to check whether the node is idle. */
 const INTERVAL_MS = 2_000;
 /** A node counts as idle if it uses less than this fraction of a processor. Housekeeping alone takes about 0.4 %. */
 const IDLE_SHARE = 0.01;

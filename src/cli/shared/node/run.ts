@@ -1,4 +1,4 @@
-/** Runs a node, or several on the cores of this machine, until a signal ends it. */
+/** Runs a node until a signal ends it. Can also run several brokers on the cores of this machine. */
 
 import type { Planner } from "../../../admin/cluster_file/section.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
@@ -16,12 +16,12 @@ import { KeptBroker } from "./cores/kept_broker.ts";
 import { directoriesOf } from "./cores/member_data.ts";
 import { withSettings } from "./cores/member_settings.ts";
 
-/** The dependencies of a node beside its config. */
+/** The dependencies of a node, apart from its config. */
 export interface Run {
   readonly logger: Logger;
   /** The node's data directories. */
   readonly directories: readonly string[];
-  /** Resolves with the name of the first signal that asks the node to stop. */
+  /** Resolves when a signal first asks the node to stop. The result is the signal's name. */
   readonly stopped: Promise<string>;
   /** Stops the node as a signal does. */
   stop(signal: string): void;
@@ -114,8 +114,8 @@ function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
 }
 
 /**
- * Signals within this time count as one. A signal can arrive twice, because `timeout` and npx forward a signal that the
- * process group also receives.
+ * Signals that arrive within this time count as one signal. The same signal can arrive twice: once through the process
+ * group, and once more because `timeout` or npx forwards it.
  */
 const SAME_SIGNAL_MS = 250;
 

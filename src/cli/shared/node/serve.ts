@@ -27,8 +27,8 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
     const { applyAtStart } = await import("../../../node/apply_file.ts");
     await applyAtStart(run.clusterFile, node, { config, logger });
   };
-  // With several brokers on one machine, the cluster file is applied only once all of them serve. So its topics are
-  // spread over all brokers.
+  // With several brokers on one machine, the cluster file is applied only after all of them are serving. This spreads
+  // the file's topics over all brokers.
   if (kept === null) {
     await Promise.race([apply(), failed.promise, stoppedAtStart(run.stopped, context)]).catch(
       async (error) => {

@@ -19,8 +19,8 @@ import { LIMITS_VARIABLE } from "./kept_program.ts";
 import { type Access, ProgramAccess } from "./program_access.ts";
 
 /**
- * How long the output of an exited process may stay open, in milliseconds. One of its child processes may still hold
- * the output open.
+ * How long the output pipe may stay open after a process has exited, in milliseconds. The pipe can stay open because a
+ * child of that process may still hold it.
  */
 const OUTPUT_GRACE_MS = 1_000;
 /** The longest delay of a timer, in milliseconds. */

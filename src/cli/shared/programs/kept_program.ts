@@ -11,8 +11,8 @@ import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
 import { KeptProcess } from "../node/kept_process.ts";
 
 /**
- * The limits and routes that the broker passes to a program. `routes` is missing if the broker still runs an older
- * release, because its executable was replaced without a restart.
+ * The limits and routes that the broker passes to a program. `routes` is missing if the broker runs an older release
+ * than the program. That happens when the executable is replaced while the broker keeps running.
  */
 type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
 

@@ -1,6 +1,6 @@
 /**
  * Deployed programs connect to the cluster with the permissions of the user who deployed them. If clients must log in,
- * the broker gets a delegation token of that user for the programs (KIP-48, KIP-373).
+ * the broker obtains a delegation token on behalf of that user, and the programs log in with it (KIP-48, KIP-373).
  */
 
 import { callController } from "../../../client/admin/call.ts";
@@ -27,7 +27,7 @@ export interface Access {
   readonly bootstrap: string;
   /** Kafka's client configs. */
   readonly settings: ReadonlyMap<string, string>;
-  /** When the program must restart with new settings, in Unix milliseconds; null for never. */
+  /** The time at which the program must restart with new settings, in Unix milliseconds; null for never. */
   readonly renewMs: number | null;
 }
 

@@ -7,8 +7,8 @@ import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
 import type { ByteSource } from "./lines.ts";
 
 /**
- * Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is unchanged, except for JSON
- * in UTF-16, which is detected by its zero bytes.
+ * Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is normally unchanged. The
+ * exception is JSON in UTF-16, which is recognized by its zero bytes and converted.
  */
 export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {
   let current: ByteSource | null = null;

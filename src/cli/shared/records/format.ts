@@ -25,7 +25,7 @@ export interface FormatOptions {
   readonly format: string;
   /** The text for a null key or value. */
   readonly nullMarker: string;
-  /** Whether the `json` format prints values that contain JSON as JSON, instead of as strings. */
+  /** In the `json` format, whether a value that contains JSON is embedded as JSON rather than printed as a string. */
   readonly jsonValues?: boolean;
 }
 
@@ -139,8 +139,8 @@ function jsonPrinter(show: ShowBytes): RecordPrinter {
 }
 
 /**
- * Embeds a value as JSON if it is an object, array, number or boolean. JSON strings and `null` stay text, because
- * `produce` would read them back as different bytes or as a tombstone.
+ * Embeds a value as JSON if it is an object, array, number or boolean. A JSON string or `null` is printed as text
+ * instead. If they were embedded, `produce` would read the string back as different bytes, and `null` as a tombstone.
  */
 function embeddedJson(name: string, bytes: Uint8Array | null): object {
   const fields = jsonBytes(name, bytes);

@@ -7,8 +7,8 @@ import { valueOf } from "../values/options.ts";
 import { parsePosition, positionOf, type RelativePosition } from "../values/position.ts";
 
 /**
- * Format names of other tools, which are rejected with an error. Otherwise they would count as a template, and the word
- * itself would be printed for each record.
+ * Format names that other tools use. Sluice rejects them with an error. Otherwise such a name would count as a
+ * template, and the name itself would be printed for each record.
  */
 const OTHER_FORMATS = /^(avro|csv|protobuf|table|tsv|xml|ya?ml)$/i;
 

@@ -20,8 +20,8 @@ const SAMPLE_BYTES = 4_096;
 const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n]+[ \t]*")/;
 
 /**
- * Splits JSON input into the texts of its objects. Splits by lines if the start of the input allows it, because an
- * invalid line then does not affect the following lines.
+ * Splits JSON input into the texts of its objects. If the input starts with one object per line, it is split at line
+ * breaks. An invalid line then does not affect the following lines.
  */
 export function jsonLines(input: ByteSource, maxBytes: number): Lines {
   const source = withoutMark(input, { isJson: true });
@@ -46,8 +46,8 @@ export function jsonLines(input: ByteSource, maxBytes: number): Lines {
 }
 
 /**
- * Returns a source that yields `first` and then `rest`. `first` fits into one read, because the buffers of readers are
- * larger than a sample.
+ * Returns a source that yields `first` and then `rest`. One read is always enough for `first`, because it is only a
+ * sample and every reader's buffer is larger.
  */
 function startingWith(first: Uint8Array, rest: ByteSource): ByteSource {
   let isRead = false;

@@ -13,7 +13,7 @@ import { type RecordPart, SCHEMA_HEADERS } from "../../../schemas/wire_format.ts
 
 type Headers = NonNullable<ProducerRecord["headers"]>;
 
-/** A key or value that a schema still has to encode. */
+/** A key or value in JSON that still has to be encoded with a schema. */
 export class JsonPart {
   readonly json: string;
   /** An alternative JSON text to try if `json` does not match the schema; null if there is none. */
@@ -25,7 +25,7 @@ export class JsonPart {
   }
 }
 
-/** A record whose key and value may still be JSON that a schema has to encode. */
+/** A record whose key and value may still be in JSON, waiting to be encoded with a schema. */
 export type Draft =
   & Omit<ProducerRecord, RecordPart>
   & Readonly<Record<RecordPart, Uint8Array | JsonPart | null>>;
@@ -36,8 +36,8 @@ export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
 export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
 
 /**
- * Fields that `sluice consume --format json` prints but that are not record data. They are accepted as input; the
- * decoded fields are used only with a schema.
+ * Fields that `sluice consume --format json` prints in addition to the record's data. The input may contain them. They
+ * are ignored, except that the decoded fields are used if there is a schema.
  */
 const ignored: ReadonlySet<string> = new Set(
   [
@@ -99,7 +99,10 @@ function wanted(): string {
   return [...known].filter((name) => !ignored.has(name)).join(", ");
 }
 
-/** Whether a header holds the record's old schema id, which is obsolete because that key or value is encoded again. */
+/**
+ * Whether a header holds the old schema id of the record's key or value. That id becomes obsolete when the key or value
+ * is encoded again.
+ */
 function isOutdated(header: string, schemas: WithSchemas): boolean {
   return (schemas.key && header === SCHEMA_HEADERS.key) || (schemas.value && header === SCHEMA_HEADERS.value);
 }
@@ -112,8 +115,8 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
-  // If a string looks like a JSON object or array, its content is the fallback, because `consume` prints JSON values
-  // without a schema as strings.
+  // If a string looks like a JSON object or array, also keeps the string's content as a fallback. When a JSON value has
+  // no schema, `consume` prints it as a string.
   return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
 }
 

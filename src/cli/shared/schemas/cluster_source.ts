@@ -13,8 +13,8 @@ import { RegistryRefusal } from "./registry_client.ts";
 import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
 /**
- * Returns a `SchemaFinder` that requests schemas from the brokers. Returns null if they lack that API: Apache Kafka, or
- * an older Sluice.
+ * Returns a `SchemaFinder` that requests schemas from the brokers. Returns null if the brokers lack that API, which is
+ * the case for Apache Kafka and for older Sluice releases.
  */
 export async function clusterSchemas(cluster: Cluster, fence: Fence): Promise<SchemaFinder | null> {
   const software = { clientSoftwareName: "sluice", clientSoftwareVersion: VERSION };

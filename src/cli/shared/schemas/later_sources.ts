@@ -1,4 +1,4 @@
-/** The schemas of records, loaded lazily for commands that may never need a schema. */
+/** Loads the schemas of records lazily, for commands that may never need a schema. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { Fence } from "../../../registry/fence/fence.ts";

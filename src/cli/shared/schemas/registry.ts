@@ -117,8 +117,8 @@ async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<st
 }
 
 /**
- * Returns the address at which this client can reach a broker's HTTP server, given its `http.listen` value. Returns
- * null if it is not reachable from here.
+ * Returns the address at which this client can reach a broker's HTTP server. `listen` is the broker's `http.listen`
+ * value. Returns null if the server is not reachable from this machine.
  */
 export function httpPlace(listen: string, broker: Address): Address | null {
   if (!/:[1-9]\d*$/.test(listen)) return null;

@@ -1,4 +1,4 @@
-/** Schemas of a registry, as the schema commands name and read them. */
+/** Helpers with which the schema commands identify schemas in a registry and read them. */
 
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import { savedText } from "../../../core/text/text_file.ts";
@@ -89,7 +89,7 @@ export async function bodyOf(
     file,
     file === "-" ? await readAll(file, context, MAX_BYTES) : fileOf(file, context),
   );
-  // Normalizes line endings, because only a line feed ends a comment, and some files use only carriage returns.
+  // Normalizes line endings. Some files use only carriage returns, but a comment in a schema ends only at a line feed.
   const schema = saved.replace(/\r\n?/g, "\n");
   if (schema.trim() === "") {
     throw new UsageError(`there is no schema in ${file === "-" ? "the input" : file}`);

@@ -44,8 +44,8 @@ export async function openSchemas(
 }
 
 /**
- * Finds schemas by reading the whole topic `_schemas`. Uses the cluster's HTTP registry instead to register a schema,
- * or if the user may not read that topic.
+ * Finds schemas by reading the whole topic `_schemas`. The cluster's HTTP registry is used in two cases: to register a
+ * schema, and if the user may not read that topic.
  */
 function topicSchemas(
   cluster: Cluster,
@@ -107,8 +107,8 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const query = `subject=${encodeURIComponent(usual)}`;
       const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
       if (entry === null) return null;
-      // For a GUID, skips the lookup of its subjects, because the bytes of a record without a schema cannot match a
-      // GUID by accident.
+      // Skips the lookup of subjects if the schema is identified by a GUID. The bytes of a record without a schema can
+      // match a numeric id by accident, but not a GUID.
       if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);

@@ -1,6 +1,6 @@
 /**
- * Handles Ctrl-C: the first press asks a command to stop, and the second ends it at once. A closed terminal only asks
- * the command to stop.
+ * Handles Ctrl-C. The first press asks a command to stop, and the second ends it at once. Closing the terminal also
+ * asks the command to stop, but never ends it at once.
  */
 
 import { type CliContext, ExitCode } from "../../context.ts";
@@ -20,8 +20,8 @@ export interface Interrupts {
 }
 
 /**
- * Calls `onAsked` when the user (SIGINT), the system (SIGTERM) or a closed terminal (SIGHUP) asks the command to
- * stop. A command under nohup(1) survives its terminal.
+ * Calls `onAsked` when the command is asked to stop: by the user (SIGINT), by the system (SIGTERM), or by a closed
+ * terminal (SIGHUP). A command under nohup(1) keeps running when its terminal closes.
  */
 export function listenForInterrupts({ process }: CliContext, onAsked: () => void = () => {}): Interrupts {
   let asked = false;

@@ -35,7 +35,8 @@ export interface Table {
 }
 
 /**
- * The columns of a table. Each header maps to a function that returns an item's cell, or to false to omit the column.
+ * The columns of a table, by header. Each value is a function that returns an item's cell. If the value is false
+ * instead, the column is omitted.
  */
 type Columns<T> = Readonly<Record<string, ((item: T) => Cell) | false>>;
 

@@ -1,4 +1,4 @@
-/** Shows the progress of long work: one line on standard error that is overwritten. */
+/** Shows the progress of a long task in one line on standard error. Each update overwrites that line. */
 
 import { every } from "../../../platform/time/every.ts";
 import { visible } from "../../../core/text/visible.ts";

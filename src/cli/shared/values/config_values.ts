@@ -1,4 +1,7 @@
-/** Configs as people write them: `7d` and `10MiB` become the plain values that brokers take. */
+/**
+ * Parses config values as people write them. For example, `7d` and `10MiB` are converted to the plain numbers that
+ * brokers accept.
+ */
 
 import { misspelling, plainValue } from "../../../config/sources/human_values.ts";
 import { definitionIn, type Table } from "../../../config/table.ts";
@@ -6,8 +9,9 @@ import { CommandError } from "../../exit.ts";
 import { parsePair } from "./options.ts";
 
 /**
- * Checks the name of a config. Unknown names are passed to the broker, which may be newer. But a name that looks like a
- * typo throws {@link CommandError}, as a rejection by the broker would.
+ * Checks the name of a config. An unknown name is passed on to the broker, because a newer broker may know it. But if
+ * the name looks like a typo, this function throws {@link CommandError}. A rejection by the broker would cause the same
+ * kind of error.
  */
 export function configName(name: string, table: Table): string {
   const near = misspelling(name, table);

@@ -19,7 +19,8 @@ export { argument, option } from "@optique/core/primitives";
 export { choice, integer, string } from "@optique/core/valueparser";
 
 /**
- * Creates a value parser for an option or argument from `parse`, which must throw {@link UsageError} for invalid text.
+ * Wraps the function `parse` as a value parser for an option or argument. `parse` must throw {@link UsageError} for
+ * invalid text.
  */
 export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T): ValueParser<"sync", T> {
   return {

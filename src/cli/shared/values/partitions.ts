@@ -7,9 +7,9 @@ import { messageOf, UsageError } from "../../../core/errors.ts";
 import { CommandError } from "../../exit.ts";
 
 /**
- * Replaces each pattern with the topics that match it. A pattern is a regular expression that begins with `^`, or a
- * name with `*` or `?`. Throws {@link CommandError} if no topic is found, unless `mayCome` says that topics may be
- * created later.
+ * Replaces each pattern with the topics that match it. A pattern is either a regular expression that begins with `^`,
+ * or a name that contains `*` or `?`. Throws {@link CommandError} if no topic is found. With `mayCome` this is not an
+ * error, because topics may be created later.
  */
 export async function matchingTopics(
   cluster: Cluster,

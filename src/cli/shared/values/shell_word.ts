@@ -1,4 +1,4 @@
-/** Quotes words of command lines that are printed for users to paste. */
+/** Quotes words for the shell, so that users can paste the command lines that Sluice prints. */
 
 import { visible } from "../../../core/text/visible.ts";
 

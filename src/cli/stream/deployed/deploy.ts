@@ -18,7 +18,7 @@ import { applicationIdOf } from "../run.ts";
 /** How long to wait for the first broker, in milliseconds. */
 const START_TIMEOUT_MS = 30_000;
 const FOLLOW_MS = 500;
-/** The timeout and the polling interval for the topic that stores deployed programs to appear, in milliseconds. */
+/** How long to wait for the topic of deployed programs to appear, and how often to check for it, in milliseconds. */
 const TOPIC_TIMEOUT_MS = 2_000;
 const TOPIC_INTERVAL_MS = 100;
 
@@ -41,7 +41,7 @@ export async function deployProgram(given: DeployOptions, context: CliContext): 
   });
 }
 
-/** Runs the code that declares the streams once, so that most errors appear before anything is deployed. */
+/** Runs the program's stream declarations once, so that most errors appear before anything is deployed. */
 async function check(
   text: string,
   { file, name }: { readonly file: string; readonly name: string },

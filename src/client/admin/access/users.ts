@@ -27,7 +27,8 @@ export interface UserSummary {
 
 /** Lists all users, sorted by name. */
 export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
-  // An empty list means all users, as null does. With null, Kafka 4.4 never responds to a client that lacks the right.
+  // Sends an empty list to request all users. Null means the same, but Kafka 4.4 never responds to null if the client
+  // lacks the permission.
   const answer = await cluster.sendToAny(describeUserScramCredentials, { users: [] });
   mustSucceed("list users", answer);
   return answer.results.map(({ user, credentialInfos }) => ({

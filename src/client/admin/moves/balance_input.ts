@@ -16,8 +16,8 @@ export interface BalanceFacts extends BalanceInput {
 
 /** Collects brokers, partitions, sizes and running moves. A moving partition is counted with its target replicas. */
 export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
-  // Lists the moves both before and after reading the topics. Otherwise a move that ends in between would be missed,
-  // and its partition would be counted with both its old and its new replicas.
+  // Lists the moves both before and after reading the topics, so that a move that ends in the meantime is not missed.
+  // The partition of a missed move would be counted with both its old and its new replicas.
   const earlierMoves = await listReassignments(cluster);
   const topics = await listTopics(cluster);
   const [{ brokers }, moves, dirs] = await Promise.all([
@@ -36,8 +36,8 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
       id,
       rack,
       host: machine,
-      // A cordoned broker does not count as alive, so that the planner moves no replica to it. The drain itself moves
-      // its replicas away.
+      // A cordoned broker does not count as alive, so that the planner moves no replica to it. Moving its existing
+      // replicas away is left to the drain.
       isAlive: !isFenced && !cordoned.has(id),
     })),
     partitions: topics.flatMap(({ name, partitions }) =>

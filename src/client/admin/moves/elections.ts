@@ -7,14 +7,15 @@ import { partitionsByTopic, type TopicPartition } from "../../leaders.ts";
 import { callController, type Outcome } from "../call.ts";
 
 /**
- * "preferred" elects the first replica, if it is in sync. "unclean" elects any live replica of a partition without a
- * leader, which may lose records.
+ * "preferred" elects the first replica, if it is in sync. "unclean" applies to a partition without a leader, and elects
+ * any live replica. An unclean election may lose records.
  */
 export type ElectionKind = "preferred" | "unclean";
 
 /**
- * Elects leaders for the given partitions, or for all partitions that need an election. Outcomes are named
- * `topic-partition`. A partition that needs no election gets ELECTION_NOT_NEEDED, or is omitted if `places` is null.
+ * Elects leaders for the partitions in `places`. A listed partition that needs no election gets ELECTION_NOT_NEEDED. If
+ * `places` is null, elects leaders for all partitions that need an election, and omits the others from the result.
+ * Outcomes are named `topic-partition`.
  */
 export async function electLeaders(
   cluster: Cluster,

@@ -1,6 +1,6 @@
 /**
- * Limits the speed of replica moves, with the configs of KIP-73 as kafka-reassign-partitions sets them: a rate for
- * each broker, and the throttled replicas of each topic.
+ * Limits the speed of replica moves. It sets the same KIP-73 configs as kafka-reassign-partitions: a rate for each
+ * broker, and a list of throttled replicas for each topic.
  */
 
 import type { Cluster } from "../../cluster.ts";

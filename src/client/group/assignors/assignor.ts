@@ -42,8 +42,8 @@ export function emptyAssignments(members: readonly AssignorMember[]): Map<string
 }
 
 /**
- * Sorts members as all of Kafka's assignors do: static members by instance id, then the others by member id. So static
- * members keep their partitions across restarts, although a restart changes their member id.
+ * Sorts members as all of Kafka's assignors do: first the static members by instance id, then the others by member id.
+ * A restart changes the member id but not the instance id, so static members keep their partitions across restarts.
  */
 export function inOrder(members: readonly AssignorMember[]): AssignorMember[] {
   return [...members].sort((a, b) => {

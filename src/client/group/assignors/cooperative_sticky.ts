@@ -1,7 +1,7 @@
 /**
  * The assignor "cooperative-sticky" (KIP-429). Its first priority is balance, and its second is to move few partitions.
- * Moving a partition takes two rebalances. The first only revokes it from its owner, who then joins again. The second
- * assigns it to its new owner. Racks (KIP-881) are ignored.
+ * Moving a partition takes two rebalances. The first rebalance only revokes the partition from its owner, which then
+ * joins again. The second rebalance assigns the partition to its new owner. Racks (KIP-881) are ignored.
  */
 
 import { addTo } from "../../../core/collections/lists.ts";
@@ -39,7 +39,10 @@ export const cooperativeStickyAssignor: Assignor = {
   },
 };
 
-/** Whether a partition still belongs to another member, which must revoke it before the member `rank` can get it. */
+/**
+ * Whether a partition still belongs to another member. That member must revoke the partition before the member with
+ * index `rank` can get it.
+ */
 function isStillHeld(previous: number, rank: number): boolean {
   return previous === CONTESTED || (previous !== NOBODY && previous !== rank);
 }

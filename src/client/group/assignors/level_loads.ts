@@ -36,8 +36,8 @@ export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
   const { owners, loads, topics } = dealt;
   const held = Array.from(loads, () => new Map<string, number[]>());
   for (const number of movable) addTo(held[owners[number]!]!, topics[number]!, number);
-  // Marks the members that an unsuccessful search has visited. They cannot pass a partition to a less loaded member, so
-  // no later search starts from them.
+  // Marks the members that an unsuccessful search has visited. These members cannot pass a partition to a less loaded
+  // member, so later searches do not start from them.
   const settled = new Uint8Array(loads.length);
   for (let giver = heaviest(loads, settled); giver !== NOBODY; giver = heaviest(loads, settled)) {
     const links = new Map<number, Link>();
@@ -52,8 +52,8 @@ export function levelLoads(dealt: Dealt, movable: readonly number[]): void {
 }
 
 /**
- * Searches breadth-first for a member with at least two partitions fewer than `giver`, and returns it or NOBODY. Fills
- * `links` with the path from that member back to `giver`.
+ * Searches breadth-first for a member that has at least two fewer partitions than `giver`. Returns that member, or
+ * NOBODY if there is none. Fills `links` with the path from that member back to `giver`.
  */
 function findTaker(
   { loads, candidates }: Dealt,
@@ -102,7 +102,10 @@ function passOn(
   }
 }
 
-/** Removes from `held` the partition of `topic` with the highest `willingness` to move, and returns it. */
+/**
+ * Picks the partition of `topic` that has the highest `willingness` to move. Removes that partition from `held` and
+ * returns it.
+ */
 function letGo(held: Map<string, number[]>, topic: string, willingness: (number: number) => number): number {
   const numbers = held.get(topic)!;
   let best = 0;

@@ -9,7 +9,7 @@ import type { AssignorMember, PartitionCounts } from "./assignor.ts";
 
 /** Marks a partition that no member owns. */
 export const NOBODY = -1;
-/** Marks a partition that several members of one generation claim. */
+/** Marks a partition that is claimed by several members of the same generation. */
 export const CONTESTED = -2;
 
 /**
@@ -72,8 +72,8 @@ export class Ownership {
 }
 
 /**
- * Returns a member's generation. Subscriptions have a field for it since version 2; earlier versions carry it in the
- * assignor's user data.
+ * Returns a member's generation. From version 2, a subscription has a field for the generation. Earlier versions carry
+ * it in the assignor's user data.
  */
 function generationOf({ generationId, userData }: Subscription): number {
   if (generationId >= 0) return generationId;

@@ -34,8 +34,8 @@ export function balanceEqual(ownership: Ownership): Owners {
 }
 
 /**
- * Assigns the partitions without an owner round-robin, until each member has `fair` partitions and `extras` further
- * members have one more.
+ * Assigns the unowned partitions round-robin, until every member has `fair` partitions. In addition, `extras` members
+ * get one partition more.
  */
 function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number): void {
   const targets = loads.map((load) => Math.max(load, fair));
@@ -55,8 +55,9 @@ function dealOut(owners: Owners, loads: Int32Array, fair: number, extras: number
 }
 
 /**
- * Assigns partitions to members with different subscriptions, as evenly as possible. The result is a global optimum. So
- * the second rebalance can assign the revoked partitions without moving others, and the group becomes stable.
+ * Assigns partitions to members with different subscriptions, as evenly as possible. The result is a global optimum, so
+ * a second rebalance cannot improve it. That rebalance only assigns the revoked partitions and moves no others, and the
+ * group becomes stable.
  */
 export function balanceUnequal(ownership: Ownership): Owners {
   const { members, previous, topics } = ownership;

@@ -45,7 +45,7 @@ export class Commits {
     this.#dueMs = this.#nowMs() + (this.#parts.options.autoCommitIntervalMs ?? Infinity);
   }
 
-  /** Starts a commit if one is due. Returns when the next one is due, on the monotonic clock. */
+  /** Starts a commit if one is due. Returns the time at which the next commit is due, on the monotonic clock. */
   runIfDue(): number {
     if (this.#nowMs() < this.#dueMs) return this.#dueMs;
     this.restart();

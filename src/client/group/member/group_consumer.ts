@@ -50,8 +50,8 @@ export class GroupConsumer {
   readonly #commits: Commits;
   #topics: readonly string[];
   /**
-   * `#news` counts the calls of {@link rejoin}, and `#toldNews` is its value at the last JoinGroup request. If they
-   * differ, the member must join again.
+   * `#news` counts the calls of {@link rejoin}. `#toldNews` is the value that `#news` had at the last JoinGroup
+   * request. If they differ, the member must join again.
    */
   #news = 0;
   #toldNews = 0;
@@ -61,8 +61,8 @@ export class GroupConsumer {
   #firstCounts: ReadonlyMap<string, number> | null = null;
   #owned: TopicPartitions = NO_PARTITIONS;
   /**
-   * The value of `Membership.losses` when the current partitions were assigned. A different value means that the member
-   * has lost them.
+   * The value that `Membership.losses` had when the current partitions were assigned. If that value has changed since
+   * then, the member has lost the partitions.
    */
   #lossesSeen = 0;
   #joining: Promise<void> | null = null;
@@ -81,8 +81,8 @@ export class GroupConsumer {
   #topicsDueMs = Infinity;
   #running: Promise<unknown> = Promise.resolve();
   /**
-   * True while the consumer waits for records. Otherwise its caller or listener is processing, which may take at most
-   * the rebalance timeout.
+   * True while the consumer is waiting for records. When it is false, the caller or the listener is processing. That
+   * processing may take at most the rebalance timeout.
    */
   #isIdle = false;
   #lastIdleMs: number;
@@ -146,9 +146,9 @@ export class GroupConsumer {
   }
 
   /**
-   * Waits for the next records of the member's partitions; null once the consumer is closed. A call confirms that the
-   * previous records have been processed. Rejects with `BrokerError` when the group rejects this member or a partition
-   * cannot be read, and with `UnreachableError` when no broker responds.
+   * Waits for the next records from the member's partitions. Resolves with null once the consumer is closed. Each call
+   * confirms that the previous records have been processed. Rejects with `BrokerError` if the group rejects this member
+   * or a partition cannot be read. Rejects with `UnreachableError` if no broker responds.
    */
   async next(): Promise<FetchedRecords | null> {
     if (this.#closed) return null;
@@ -165,8 +165,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Commits offsets and follows rebalances while the caller is still busy with the last records of {@link next}.
-   * Resolves with whether this member should still process the remaining records. Rejects like {@link next}.
+   * Commits offsets and follows rebalances while the caller is still processing the last records from {@link next}.
+   * Resolves with true if this member should still process the remaining records. Rejects like {@link next}.
    */
   async keepUp(): Promise<boolean> {
     if (this.#closed) return false;
@@ -177,7 +177,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Confirms that the records of a partition below `offset` have been processed, before the next ones are requested.
+   * Confirms that a partition's records below `offset` have been processed. Use this to confirm progress before
+   * requesting the next records.
    */
   processed(place: TopicPartition, offset: number): void {
     this.#positions.process(place, offset);
@@ -280,8 +281,8 @@ export class GroupConsumer {
   async #followGroup(): Promise<void> {
     const { rejoinReason, isCooperative, losses } = this.#membership;
     if (this.#joined?.losses !== losses) this.#joined = null;
-    // Joins again only after the last generation's assignment is applied. Otherwise the next rebalance would move these
-    // partitions (KIP-429).
+    // Joins again only after the assignment of the last generation has been applied. Otherwise the next rebalance would
+    // move the newly assigned partitions to other members (KIP-429).
     if (this.#joined === null && this.#joining === null && rejoinReason !== null) await this.#startJoin();
     if (this.#joining !== null && (!isCooperative || this.#owned.size === 0)) await this.#joining;
     if (this.#joinError !== null) await this.#onJoinError();
@@ -418,8 +419,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Filters an assignment down to subscribed partitions that exist. The group leader may be any client, and its
-   * metadata may differ from this member's.
+   * Keeps only those partitions of an assignment that exist and that this member subscribes to. The group leader may be
+   * any client, and its metadata may differ from this member's.
    */
   async #existing(assigned: TopicPartitions): Promise<TopicPartitions> {
     const places = flatten(assigned).filter(({ topic }) => this.#topics.includes(topic));
@@ -449,7 +450,10 @@ export class GroupConsumer {
     this.#drop(partitions);
   }
 
-  /** Drops all partitions without a commit and calls `onLost`, after the member was removed from the group. */
+  /**
+   * Called after the member was removed from the group. Drops all partitions without committing their offsets, and
+   * calls `onLost`.
+   */
   async #lose(): Promise<void> {
     this.#lossesSeen = this.#membership.losses;
     const lost = this.#owned;
@@ -520,8 +524,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Schedules a wake-up at `dueMs`, unless an earlier one is already scheduled. Later times are scheduled again after
-   * that wake-up.
+   * Schedules a wake-up at `dueMs`, unless an earlier one is already scheduled. In that case, the later time is
+   * scheduled again after the earlier wake-up.
    */
   #wakeAt(dueMs: number): void {
     if (dueMs >= this.#wakeAtMs || this.#closed) return;

@@ -6,7 +6,7 @@ import type { Assignments, Assignor, AssignorMember } from "../assignors/assigno
 
 export class Leader {
   readonly #cluster: Cluster;
-  /** The topics of all members, with their partition counts at the last lookup. */
+  /** The topics that any member subscribes to. Each maps to the partition count that the last lookup returned. */
   #counts: ReadonlyMap<string, number> = new Map();
 
   constructor(cluster: Cluster) {
@@ -27,8 +27,8 @@ export class Leader {
   }
 
   /**
-   * Returns the reason why a new assignment is needed, or null. Never rejects: if the cluster does not respond, it
-   * counts as unchanged.
+   * Returns the reason why a new assignment is needed, or null. Never rejects. If the cluster does not respond, the
+   * method assumes that nothing has changed.
    */
   async whatChanged(): Promise<string | null> {
     try {

@@ -29,15 +29,18 @@ import {
 import type { CoordinatorClient } from "../coordinator_client.ts";
 import type { MembershipOptions } from "./options.ts";
 
-/** The callbacks with which a join gets the member's subscription and, in the group leader, the assignments. */
+/**
+ * The callbacks that a join uses. They provide the member's subscription. In the group leader, they also provide the
+ * assignments.
+ */
 export interface MemberVoice {
   /** Returns the encoded subscription that the member offers for `assignor`. Called for each join attempt. */
   metadataFor(assignor: Assignor): Uint8Array;
   /** Called in the leader: assigns partitions to members. */
   assign(assignor: Assignor, members: readonly AssignorMember[]): Promise<Assignments>;
   /**
-   * Called instead of `assign` in a static group leader that has restarted, because the group then keeps its existing
-   * assignment (KIP-814).
+   * Called instead of `assign` if the group leader is a static member that has restarted. The group then keeps its
+   * existing assignment (KIP-814).
    */
   watch?(members: readonly AssignorMember[]): Promise<void>;
 }
@@ -67,7 +70,10 @@ export interface GroupMembership extends
     | "stopJoining"
     | "leave"
   > {
-  /** Called when the consumer has applied the last assignment, so that it reads exactly those partitions. */
+  /**
+   * Called when the consumer has applied the last assignment, which means that it now reads exactly the assigned
+   * partitions.
+   */
   onReconciled?(): void;
   /** Fetches the member's current epoch from the coordinator, and stores it in {@link generationId}. */
   refreshEpoch?(): Promise<void>;
@@ -102,7 +108,8 @@ export class Membership {
   #rejoinReason: string | null = "first join";
   #failure: Error | null = null;
   /**
-   * The timer for the next heartbeat. While the member is leaving, it is the timeout of the pending SyncGroup instead.
+   * The timer for the next heartbeat. While the member is leaving, this field instead holds the timer that ends the
+   * wait for a pending SyncGroup.
    */
   #timer: Timer | null = null;
   #losses = 0;
@@ -133,7 +140,10 @@ export class Membership {
     return this.#losses;
   }
 
-  /** Whether partitions are kept during rebalances: only when all assignors of the member support it (KIP-429). */
+  /**
+   * Whether the member keeps its partitions during a rebalance. This requires that all its assignors support
+   * cooperative rebalancing (KIP-429).
+   */
   get isCooperative(): boolean {
     return this.#assignors.every(({ cooperative }) => cooperative);
   }
@@ -180,9 +190,7 @@ export class Membership {
     throw new NetworkError("closed", `join group "${this.#parts.options.groupId}": the member is leaving`);
   }
 
-  /**
-   * Handles a membership error code, including one from a request that another class sent, such as an offset commit.
-   */
+  /** Handles a membership error code. Other classes also call this for their own requests, such as offset commits. */
   onErrorCode(code: number): void {
     switch (code) {
       case ErrorCode.REBALANCE_IN_PROGRESS:
@@ -199,7 +207,7 @@ export class Membership {
 
   /**
    * Cancels a running join; call this only before leaving. A JoinGroup that waits for other members is aborted at once.
-   * A SyncGroup gets some time to finish, because the group accepts no commit until it does.
+   * A SyncGroup gets some time to finish, because the group accepts no commit until the SyncGroup has finished.
    */
   stopJoining(): void {
     const { coordinator, cluster } = this.#parts;
@@ -309,8 +317,8 @@ export class Membership {
   }
 
   /**
-   * Sends the assignments if the member is the leader, and resolves with the member's own assignment; null when the
-   * member must join again.
+   * Resolves with the member's own assignment, or with null if the member must join again. If the member is the leader,
+   * it first sends the assignments of all members.
    */
   async #sync(voice: MemberVoice, response: JoinResponse): Promise<Joined | null> {
     const assignor = this.#assignors.find(({ name }) => name === response.protocolName);

@@ -28,11 +28,14 @@ export const defaultMembershipOptions: Omit<MembershipOptions, "groupId"> = {
   heartbeatIntervalMs: 3_000,
 };
 
-/** Notified of changes to a member's partitions, between two polls. The next poll waits for the returned promise. */
+/**
+ * A listener for changes to a member's partitions. It is called between two polls. The next poll waits for the promise
+ * that the listener returns.
+ */
 export interface RebalanceListener {
   /**
-   * Called before the member joins again. It keeps its partitions until {@link onAssigned} or {@link onRevoked}.
-   * Commits in between may be rejected, because the generation can end at any time.
+   * Called before the member joins again. The member keeps its partitions until {@link onAssigned} or {@link onRevoked}
+   * is called. Until then, commits may be rejected, because the generation can end at any time.
    */
   onJoining?(): void | Promise<void>;
   /** Called with the partitions that were newly assigned to the member. */

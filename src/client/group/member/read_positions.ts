@@ -58,7 +58,7 @@ export class ReadPositions {
 
   /**
    * Advances a partition's position past `fetched` and returns true. Returns false if the member does not own the
-   * partition, or the records do not start at its position; they must then be dropped.
+   * partition, or if the records do not start at the current position. The caller must then drop the records.
    */
   give(fetched: FetchedRecords): boolean {
     const progress = this.#partitions.get(keyOf(fetched));

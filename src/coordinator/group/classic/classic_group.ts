@@ -25,7 +25,7 @@ export interface MemberProtocol {
   readonly metadata: Uint8Array;
 }
 
-/** The minimum size in bytes of a member's metadata, whichever protocol is selected. */
+/** A lower bound for the size of a member's metadata in bytes. It holds for whichever protocol is selected. */
 export function leastBytesOf(protocols: readonly MemberProtocol[]): number {
   let least = Infinity;
   for (const { metadata } of protocols) least = Math.min(least, metadata.length);
@@ -67,7 +67,10 @@ export interface Member {
   /** The protocols that the member supports, in its order of preference and without duplicate names. */
   protocols: readonly MemberProtocol[];
   assignment: Uint8Array;
-  /** Whether the member still waits for its first JoinGroup response. Its session can expire during this wait. */
+  /**
+   * Whether the member is still waiting for its first JoinGroup response. The session of such a member can expire
+   * during this wait.
+   */
   isNew: boolean;
   awaitingJoin: Waiting | null;
   awaitingSync: Waiting | null;
@@ -83,7 +86,7 @@ export function newMember(
   return { ...known, isNew: false, awaitingJoin: null, awaitingSync: null, session };
 }
 
-/** The remaining delay of a first rebalance, in which more members may join. */
+/** The state of the initial delay of a group's first rebalance. More members may join during this delay. */
 export interface InitialRebalance {
   /** The length of the current waiting period, in milliseconds. */
   delayMs: number;
@@ -99,7 +102,7 @@ export class ClassicGroup implements Group {
   /** The wall-clock time at which the group entered `state`; -1 if the loaded record has no such time. */
   stateTimestampMs: number;
   generationId = 0;
-  /** Null until the first member joins: a group that only stores offsets (a simple group) has none. */
+  /** Null until the first member joins. A simple group, which only stores offsets, has no protocol type. */
   protocolType: string | null = null;
   protocolName: string | null = null;
   leaderId: string | null = null;
@@ -118,7 +121,7 @@ export class ClassicGroup implements Group {
   leastMetadataBytes = 0;
   /** The topics that the members subscribe to; null if the broker cannot read the subscriptions. */
   subscribedTopics: ReadonlySet<string> | null = null;
-  /** Set while the group prepares its first generation after being empty. */
+  /** Set while a previously empty group prepares its first generation. */
   initialRebalance: InitialRebalance | null = null;
   readonly joinDeadline: Deadline<GroupTimer>;
   readonly syncDeadline: Deadline<GroupTimer>;
@@ -126,7 +129,7 @@ export class ClassicGroup implements Group {
   assignmentAppendId = 0;
   /** Whether the log may hold a GroupMetadata record of this group. */
   persisted = false;
-  /** The number of this group's log appends that have neither been committed nor failed yet. */
+  /** The number of this group's log appends that are still pending: they are not committed yet and have not failed. */
   appendsInFlight = 0;
 
   constructor(groupId: string, stateTimestampMs: number) {
@@ -148,7 +151,7 @@ export class ClassicGroup implements Group {
     return this.protocolType === CONSUMER_PROTOCOL_TYPE;
   }
 
-  /** Whether every member has a JoinGroup request waiting, and no pending member has yet to join. */
+  /** Whether every member has a waiting JoinGroup request, and no issued member id is still waiting to be used. */
   get hasAllMembersJoined(): boolean {
     return this.awaitingJoinCount === this.members.size && this.pendingJoin.size === 0;
   }

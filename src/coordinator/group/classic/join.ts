@@ -64,8 +64,8 @@ export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGrou
     if (consumerGroup.members.size > 0) {
       return joinConsumerGroup(shard, consumerGroup, event, join.protocols);
     }
-    // Deletes the empty consumer group and makes the client retry. The retry creates a classic group with the same id
-    // and offsets.
+    // Deletes the empty consumer group and makes the client retry. The retry creates a classic group that has the same
+    // id and keeps the offsets.
     shard.write(request.groupId, consumerGroup.tombstones(), () => {});
     return refuse(shard, join, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
@@ -119,7 +119,10 @@ function refuse(
   shard.reply(join.waiting.token, joinError(join.waiting, errorCode, memberId));
 }
 
-/** Whether the group has room for this member, by `group.max.size` and by the size limit of its record. */
+/**
+ * Whether the group has room for this member. Checks both `group.max.size` and the size limit of the group's log
+ * record.
+ */
 function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protocols }: Join): boolean {
   // Also looks the member up by its instance id. A restarted static member has no member id, but does not make the
   // group larger.
@@ -130,10 +133,11 @@ function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protoc
 }
 
 /**
- * Returns whether a joining member's metadata fits into the group's log record, and may evict new members to make room.
+ * Returns whether a joining member's metadata fits into the group's log record. May evict new members to make room.
  *
- * Only members that have rejoined and static members count, because the others may have crashed. So a new member may
- * take their space, but is evicted if an existing member returns and needs it.
+ * Only static members and members that have rejoined count toward the size, because the other members may have crashed.
+ * So a new member may take the space of a member that has not rejoined. If that member then returns and needs the
+ * space, the new member is evicted.
  */
 function makeRoomInRecord(
   shard: GroupShardState,
@@ -159,8 +163,8 @@ function makeRoomInRecord(
 }
 
 /**
- * Checks `group.max.size` for a joining member. During a rebalance only members that have rejoined count, so in an
- * oversized group the last ones to rejoin are rejected.
+ * Checks `group.max.size` for a joining member. During a rebalance, only members that have rejoined are counted. So if
+ * the group is too large, the members that rejoin last are rejected.
  */
 function isWithinMaxSize(shard: GroupShardState, group: ClassicGroup, existing: Member | undefined): boolean {
   const { maxSize } = shard.config;
@@ -222,8 +226,9 @@ function joinExisting(shard: GroupShardState, group: ClassicGroup, join: Join): 
 function rejoin(shard: GroupShardState, group: ClassicGroup, join: Join, member: Member): void {
   const changed = !sameProtocols(member.protocols, join.protocols);
   if (group.state !== "PreparingRebalance") {
-    // A rejoin by the leader of a stable group starts a rebalance, because topics may have changed. Any other rejoin
-    // with unchanged protocols just gets the current generation, for example after a lost response.
+    // If the leader of a stable group rejoins, a rebalance starts, because topics may have changed. In all other cases,
+    // a member that rejoins with unchanged protocols just gets the current generation. This happens, for example, after
+    // a lost response.
     const leads = group.state === "Stable" && group.isLeader(member.memberId);
     if (!changed && !leads) return shard.reply(join.waiting.token, joinedResponse(group, member));
   }
@@ -256,8 +261,8 @@ function addMember(shard: GroupShardState, group: ClassicGroup, join: Join, memb
   member.awaitingJoin = join.waiting;
   group.addMember(member, join.request.protocolType);
   if (group.initialRebalance !== null) group.initialRebalance.newMemberAdded = true;
-  // Starts a timeout for the new member. It cannot send heartbeats before it knows its id, and the coordinator cannot
-  // see whether its client has disconnected.
+  // Starts a timeout for the new member, as the only way to notice that its client is gone. The member cannot send
+  // heartbeats before it knows its id, and the coordinator cannot see disconnections.
   shard.armSession(member, shard.config.newMemberJoinTimeoutMs);
   const reason = join.request.reason ?? "new member";
   rebalanceOrCompleteJoin(shard, group, `${memberId}: ${reason}`);

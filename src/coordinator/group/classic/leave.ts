@@ -72,7 +72,7 @@ function leave(shard: GroupShardState, group: ClassicGroup, request: LeaveReques
   const sizeBefore = group.members.size;
   const results = request.members.map((member) => leaveOne(shard, group, member));
   const lastAppend = shard.inFlight.last;
-  // Leaving with a pending member id, which never joined, causes no rebalance.
+  // If a client leaves with a pending member id, there is no rebalance, because it never joined the group.
   if (group.members.size === sizeBefore) maybeCompleteJoin(shard, group);
   else rebalanceOrCompleteJoin(shard, group, `left: ${request.members.map(describeLeaving).join(", ")}`);
   shard.dropIfTrivial(group);

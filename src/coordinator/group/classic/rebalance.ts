@@ -15,8 +15,8 @@ import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 
 /**
- * The minimum interval for repeating the join deadline. Without it, a rebalance timeout of zero would cause a busy
- * loop.
+ * The minimum delay when the join deadline is set again. Without this minimum, a rebalance timeout of zero would cause
+ * a busy loop.
  */
 const SHORTEST_WAIT_MS = 100;
 export const NO_ASSIGNMENTS: ReadonlyMap<string, Uint8Array> = new Map();
@@ -130,7 +130,10 @@ export function rebalanceOrCompleteJoin(shard: GroupShardState, group: ClassicGr
   else prepareRebalance(shard, group, reason);
 }
 
-/** Begins a join phase: members learn of it from heartbeats and have until the rebalance timeout to rejoin. */
+/**
+ * Begins a join phase. Members learn about it from their heartbeat responses, and must rejoin within the rebalance
+ * timeout.
+ */
 export function prepareRebalance(shard: GroupShardState, group: ClassicGroup, reason: string): void {
   assert(group.state !== "PreparingRebalance" && group.state !== "Dead", "only a settled group rebalances");
   if (group.state === "CompletingRebalance") {
@@ -218,7 +221,7 @@ function becomeEmpty(shard: GroupShardState, group: ClassicGroup): void {
   group.protocolName = null;
   group.updateSubscribedTopics();
   shard.transition(group, "Empty", "the last member left");
-  // If this append fails, a restart brings the previous generation back, and its members time out.
+  // If this append fails, a restart restores the previous generation. The members of that generation then time out.
   shard.append({ group, records: [groupMetadataRecord(group, NO_ASSIGNMENTS)] });
 }
 
@@ -277,8 +280,9 @@ export function setAssignments(
 export function onSessionDeadline(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (member === undefined) return;
-  // A member that waits for a response cannot send heartbeats, so it does not expire; the response restarts its
-  // session. A new member does expire, because only the session timeout can show that its client is gone.
+  // A member that is waiting for a response cannot send heartbeats, so its session does not expire. The response
+  // restarts the session. A new member is an exception, because only the session timeout can show that its client is
+  // gone.
   if (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null)) return;
   dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   rebalanceOrCompleteJoin(shard, group, `session of ${memberId} timed out`);

@@ -1,6 +1,7 @@
 /**
- * Handles a static member that rejoins without a member id: it replaces its former entry (KIP-345). There is no
- * rebalance if nothing changes for the other members. A rejoining leader is then told to skip the assignment (KIP-814).
+ * Handles a static member that rejoins without a member id (KIP-345). The member replaces its own former entry in the
+ * group. There is no rebalance if nothing changes for the other members. In that case, if the rejoining member is the
+ * leader, it is told to skip the assignment (KIP-814).
  */
 
 import { assert } from "../../../core/assert.ts";
@@ -62,8 +63,8 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
 }
 
 /**
- * Whether the new member subscribes to different topics than the old member. Kafka does not compare them, so in Kafka
- * an added topic is not read until the group rebalances for another reason (KAFKA-12759).
+ * Whether the new member subscribes to different topics than the old member. Kafka does not compare the topics. So in
+ * Kafka, an added topic is not read until the group rebalances for another reason (KAFKA-12759).
  */
 function hasOtherTopics(group: ClassicGroup, { current, replacement }: Replacement): boolean {
   if (!group.usesConsumerProtocol) return false;
@@ -105,8 +106,8 @@ function persistReplacement(
     group,
     records: [groupMetadataRecord(group, assignments)],
     onSettled: (errorCode) => {
-      // Sends no response in two cases: a rebalance began meanwhile and sends the response itself, or the member was
-      // replaced again and has been fenced.
+      // Sends no response in two cases. If a rebalance has begun in the meantime, that rebalance sends the response. If
+      // the member was replaced again, it has already been fenced.
       if (group.state !== "Stable" || replacement.awaitingJoin !== waiting) return;
       if (errorCode === ErrorCode.NONE) {
         answerJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));
@@ -128,7 +129,7 @@ function replacedResponse(
   if (waiting.apiVersion >= SKIP_ASSIGNMENT_FROM) {
     return { ...response, skipAssignment: leads, members: leads ? joinedMembers(group) : [] };
   }
-  // Returns the old leader's id, so that an older client acts as a follower. As the leader it would assign partitions
-  // again, and the result would be ignored.
+  // Names the leader by its old member id, so that an older client does not recognize itself as the leader. Otherwise
+  // the client would assign partitions again, and the result would be ignored.
   return { ...response, leader: leaderBefore, members: [] };
 }

@@ -1,7 +1,7 @@
 /**
- * Reads which topics a member of the "consumer" protocol type subscribes to. Every version of
- * ConsumerProtocolSubscription begins like version 0 (an int16 version, then the topics), so only that part is read.
- * The bytes belong to the client, so unreadable bytes are not an error.
+ * Reads the topics that a member subscribes to, for the protocol type "consumer". Every version of
+ * ConsumerProtocolSubscription begins like version 0: an int16 version, then the topics. So only that part is read. The
+ * client is free to choose these bytes, so unreadable bytes are not an error.
  */
 
 import { ByteReader } from "../../../core/bytes/bytes.ts";

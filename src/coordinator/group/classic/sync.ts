@@ -72,8 +72,8 @@ function persistAssignments(shard: GroupShardState, group: ClassicGroup, request
   for (const { memberId, assignment } of request.assignments) {
     if (group.members.has(memberId)) assignments.set(memberId, assignment);
   }
-  // Checks the size before building the record, so that a leader that keeps retrying with oversized assignments costs
-  // little.
+  // Checks the size before building the record. This keeps the cost low if a leader keeps retrying with oversized
+  // assignments.
   const assignedBytes = [...assignments.values()].reduce((sum, { length }) => sum + length, 0);
   if (!shard.hasRoomFor(group, group.leastMetadataBytes + assignedBytes)) {
     return onAssignmentsSettled(shard, group, assignments, ErrorCode.MESSAGE_TOO_LARGE);

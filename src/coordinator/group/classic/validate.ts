@@ -11,8 +11,8 @@ export interface MemberIdentity {
 }
 
 /**
- * Checks a member's identity. Returns NONE if it belongs to the group, FENCED_INSTANCE_ID if another member has taken
- * its group.instance.id (KIP-345), and otherwise UNKNOWN_MEMBER_ID.
+ * Checks a member's identity. Returns NONE if the member belongs to the group. Returns FENCED_INSTANCE_ID if another
+ * member has taken its group.instance.id (KIP-345). Returns UNKNOWN_MEMBER_ID in all other cases.
  */
 export function validateMember(group: ClassicGroup, identity: MemberIdentity): number {
   if (identity.groupInstanceId !== null) {

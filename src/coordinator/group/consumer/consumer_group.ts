@@ -18,8 +18,8 @@ import { groupTombstones } from "./records/tombstones.ts";
 /** Partitions by the id of their topic. */
 export type Assignment = ReadonlyMap<Uuid, readonly number[]>;
 /**
- * A member's partitions, each with the member epoch in which it was assigned. A commit with an older epoch is rejected
- * for that partition.
+ * A member's partitions. Each has the member epoch in which it was assigned. A commit for a partition is rejected if
+ * the commit's epoch is older than that.
  */
 export type Owned = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 
@@ -56,7 +56,10 @@ export interface ConsumerMember {
   readonly assigned: Owned;
   /** The partitions that the member must revoke before it gets new ones. */
   readonly revoking: Owned;
-  /** Set for a member that uses the classic protocol, as some do while a group migrates between protocols. */
+  /**
+   * Set if the member uses the classic protocol. A consumer group has such members while it migrates between the
+   * protocols.
+   */
   readonly classic: ClassicMetadata | null;
 }
 
@@ -78,7 +81,7 @@ export interface MatchedPattern {
   topicsVersion: number | null;
 }
 
-/** The states of a group under the names that ListGroups and ConsumerGroupDescribe show. */
+/** The states of a group. The names are the ones that ListGroups and ConsumerGroupDescribe show. */
 export type ConsumerGroupState = "Empty" | "Assigning" | "Reconciling" | "Stable";
 
 /** The state of a member without an assignment. */
@@ -119,7 +122,7 @@ export class ConsumerGroup implements Group {
   metadataHash: Long = 0;
   /** The group epoch for which the target assignments were computed. */
   assignmentEpoch = 0;
-  /** When the target assignments were computed, on the wall clock; 0 when the time does not matter. */
+  /** The wall-clock time at which the target assignments were computed; 0 if the time does not matter. */
   assignmentTimestampMs = 0;
   readonly targets = new Map<string, Assignment>();
   readonly patterns = new Map<string, MatchedPattern>();
@@ -235,7 +238,10 @@ export class ConsumerGroup implements Group {
     return groupTombstones(this);
   }
 
-  /** Removes a member's partitions from the owner index, except those that another member owns by now. */
+  /**
+   * Removes a member's partitions from the owner index. Skips partitions that another member has taken over in the
+   * meantime.
+   */
   #disown({ memberId, assigned, revoking }: ConsumerMember): void {
     for (const owned of [assigned, revoking]) {
       for (const [topicId, partitions] of owned) {

@@ -63,7 +63,7 @@ export class Draft {
     this.#targets.set(memberId, target);
   }
 
-  /** Updates the topics that match the members' patterns; returns whether they have changed. */
+  /** Updates the list of matching topics for each member's pattern. Returns whether any list has changed. */
   match(matches: ReadonlyMap<string, readonly string[]>): boolean {
     const { groupId } = this.group;
     const used = new Set([...this.members.values()].map(({ pattern }) => pattern));
@@ -121,8 +121,8 @@ export class Draft {
   }
 
   /**
-   * The existing topics that a member subscribes to; members with equal subscriptions share one set. Patterns must be
-   * matched first.
+   * Returns the existing topics that a member subscribes to. Members with equal subscriptions share one set. The
+   * patterns must be matched before this call.
    */
   topicIdsOf({ topicNames, pattern }: ConsumerMember): ReadonlySet<Uuid> {
     const byPattern = this.#topicIds.get(topicNames) ?? new Map<string, ReadonlySet<Uuid>>();
@@ -182,7 +182,8 @@ export function sameAssignment(one: Assignment, other: Assignment): boolean {
 
 /**
  * A 64-bit FNV-1a hash that changes when a subscribed topic is created, is deleted, or gets more partitions. Kafka
- * computes a different hash; the only effect is one extra assignment when a group moves between Kafka and Sluice.
+ * computes a different hash. This difference only causes one extra assignment when a group moves between Kafka and
+ * Sluice.
  */
 export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
   let [high, low] = [0xcbf29ce4, 0x84222325];

@@ -1,7 +1,7 @@
 /**
- * ConsumerGroupHeartbeat (KIP-848): a member uses it to join, send its subscription and its partitions, receive its
- * assignment, and leave. A step turns committed state into records. The response and the group's next step wait until
- * these records are committed.
+ * ConsumerGroupHeartbeat (KIP-848). A member uses this request to join, to report its subscription and partitions, to
+ * receive its assignment, and to leave. Each step reads the committed state and produces records. The response and the
+ * group's next step wait until these records are committed.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";

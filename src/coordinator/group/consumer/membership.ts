@@ -15,7 +15,7 @@ import type { NamedPartitions } from "./assignment/reconcile.ts";
 /** A member and its group, in their state before the heartbeat. */
 export interface Admitted extends FoundGroup {
   readonly member: ConsumerMember;
-  /** Whether the member is not yet in the group, or not under this id. */
+  /** True if the group has no member with this id yet. The member may have been in the group under another id. */
   readonly isNew: boolean;
   /** The static member that this member replaces. */
   readonly replaces: ConsumerMember | null;
@@ -63,8 +63,8 @@ export function findJoining(
   const member = instanceId === null ? known : sameInstance;
   if (member === undefined) return { group, member: blankMember(memberId), isNew: true, replaces: null };
   if (instanceId === null) return { group, member, isNew: false, replaces: null };
-  // Rejects the join if the previous holder of the instance id has not left. Classic members cannot announce a
-  // temporary leave, so the check is skipped if either member is classic.
+  // Rejects the join if the previous holder of the instance id has not left. The check is skipped if the old or the new
+  // member uses the classic protocol, because such members cannot announce a temporary leave.
   if (member.epoch !== AWAY_EPOCH && member.classic === null && !isClassic) {
     return refuse(
       ErrorCode.UNRELEASED_INSTANCE_ID,
@@ -122,8 +122,8 @@ function checkStaying(
   if (member.memberId !== request.memberId) return fencedInstance(member, request);
   const { memberEpoch, topicPartitions } = request;
   if (memberEpoch === member.epoch) return null;
-  // Accepts the previous epoch, because the last heartbeat response may have been lost. This requires that the member
-  // reports only partitions that are assigned to it.
+  // Accepts the previous epoch, because the last heartbeat response may have been lost. In that case the member must
+  // report only partitions that are assigned to it.
   if (
     memberEpoch === member.previousEpoch && memberEpoch < member.epoch &&
     holdsOnly(topicPartitions, member.assigned)

@@ -1,4 +1,4 @@
-/** Decides which patterns of a consumer group must be matched against all topic names again (KIP-848). */
+/** Decides which subscription patterns of a consumer group need a new match against all topic names (KIP-848). */
 
 import type { ConsumerGroupHeartbeatRequest } from "../../../protocol/messages/68_consumer_group_heartbeat.ts";
 import type { GroupShardState } from "../shard_state.ts";

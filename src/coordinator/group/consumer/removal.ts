@@ -11,10 +11,10 @@ import { Draft } from "./draft.ts";
 import { groupRecord, targetsRecord } from "./records/records.ts";
 import { memberTombstones } from "./records/tombstones.ts";
 
-/** The retry interval for a deadline that expires while records of its group are being written. */
+/** The retry interval for a deadline that expires while its group has a write in flight. */
 export const RETRY_MS = 50;
 
-/** Removes members; their partitions are assigned again with the next heartbeat of another member. */
+/** Removes members. Their partitions are reassigned at the next heartbeat of a remaining member. */
 export function removeMembers(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -32,7 +32,8 @@ function removalRecords(
 ): GroupRecord[] {
   const { groupId, members } = group;
   const records: GroupRecord[] = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  // Only increases the group epoch if the topics are unknown. A new coordinator learns them with its first request.
+  // If the topics are not known yet, increases the group epoch and does nothing else. A new coordinator learns the
+  // topics with its first request.
   if (shard.topics === null) records.push(groupRecord(groupId, group.epoch + 1, group.metadataHash));
   else {
     const draft = new Draft(shard, group, shard.topics, records);
@@ -73,7 +74,7 @@ function sessionTimeoutMs(
   return classic?.sessionTimeoutMs ?? shard.config.consumer.sessionTimeoutMs(groupId);
 }
 
-/** Waits for a member of the classic protocol to rejoin, for as long as its rebalance timeout. */
+/** Waits for a member of the classic protocol to rejoin. The time limit is the member's rebalance timeout. */
 export function awaitRejoin(shard: GroupShardState, group: ConsumerGroup, member: ConsumerMember): void {
   if (!group.revocations.has(member.memberId)) armRevocation(shard, group, member);
 }

@@ -64,8 +64,8 @@ export function planStep(
 }
 
 /**
- * The topic names that a member subscribes to, sorted and without duplicates. If this or another member already has an
- * equal list, that list is reused.
+ * Returns a member's subscribed topic names, sorted and without duplicates. If any member already has an equal list,
+ * that list is reused.
  */
 export function subscriptionOf(
   names: readonly string[],

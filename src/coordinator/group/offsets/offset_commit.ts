@@ -1,11 +1,11 @@
 /**
- * OffsetCommit and TxnOffsetCommit: stores offsets. KIP-98, KIP-345, KIP-447. A commit by a member needs the current
- * generation and counts as a heartbeat. A commit without a member (by an administrator, or by a consumer with manual
- * assignment) is allowed only if the group has no members.
+ * OffsetCommit and TxnOffsetCommit store offsets (KIP-98, KIP-345, KIP-447). A commit by a member needs the current
+ * generation and counts as a heartbeat. Administrators and consumers with manual assignment commit without a member.
+ * Such a commit is allowed only if the group has no members.
  *
- * In a transaction the offsets take effect when the transaction commits. Producers before KIP-447 name no member. A
- * producer that names a member may commit during a rebalance, because the next owner of the partition waits until the
- * transaction has ended.
+ * In a transaction, the offsets take effect when the transaction commits. Producers from before KIP-447 do not send a
+ * member id. A producer that sends one may commit during a rebalance, because the next owner of the partition waits
+ * until the transaction has ended.
  */
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";

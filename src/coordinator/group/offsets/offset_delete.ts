@@ -80,8 +80,8 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  // Makes the client retry if the share group still has partition state. The caller deleted that state just before, so
-  // a member must have joined and left since.
+  // Makes the client retry if the share group still has partition state. The caller has just deleted that state. So the
+  // state exists only if a member has joined and left in the meantime.
   if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
     return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }

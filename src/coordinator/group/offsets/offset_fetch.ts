@@ -22,7 +22,8 @@ export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offset
   const waits = requireStable && shard.mayHaveAppends(group.groupId);
   if (!waits) return shard.reply(token, fetchOffsets(shard, event));
   // Waits for in-flight commits, because a stable response must include them. If the wait fails, responds with
-  // NOT_COORDINATOR. All consumers retry after that error, but those older than 3.9 do not retry after a timeout error.
+  // NOT_COORDINATOR, because all consumers retry after that error. Consumers older than 3.9 would not retry after a
+  // timeout error.
   shard.afterInFlight((errorCode) => {
     const isKnown = errorCode === ErrorCode.NONE;
     shard.reply(
@@ -76,8 +77,8 @@ function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: Off
 }
 
 /**
- * Removes duplicate request entries for topics that have offsets. Repeating their stored metadata could make the
- * response much larger than the request.
+ * Removes duplicate entries from the request, for topics that have offsets. Each duplicate would repeat the stored
+ * metadata, so the response could become much larger than the request.
  */
 function distinct(topics: readonly RequestedTopic[], offsets: GroupOffsets): readonly RequestedTopic[] {
   const stored = topics.filter(({ name }) => offsets.has(name));

@@ -1,6 +1,7 @@
 /**
- * Holds the offsets committed in open transactions (KIP-98). They take effect at the commit marker, and are dropped at
- * an abort marker. If a partition has two offsets, the later one in the log wins, no matter which took effect first.
+ * Holds the offsets that were committed in open transactions (KIP-98). They take effect at the commit marker, and are
+ * dropped at an abort marker. If a partition has two offsets, the one that was written to the log later wins. It does
+ * not matter which one took effect first.
  */
 
 import type { Long } from "../../../core/bytes/long.ts";
@@ -77,7 +78,10 @@ export class PendingOffsets {
     }
   }
 
-  /** Ends a transaction and returns all its offsets. If it was committed, the offsets with a value take effect. */
+  /**
+   * Ends a transaction and returns all its offsets. If the transaction was committed, each offset whose value is not
+   * null takes effect.
+   */
   end(producerId: Long, committed: boolean): readonly PendingOffset[] {
     const ended = [...this.#byProducer.get(producerId)?.values() ?? []];
     for (const pending of ended) {

@@ -1,9 +1,9 @@
 /**
  * Expires committed offsets (`offsets.retention.minutes`, KIP-211).
  *
- * In an empty group, retention starts when the last member leaves. In a group that only stores offsets, it starts at
- * each commit. In a stable consumer group it also starts at each commit, but only for topics that no member subscribes
- * to. An empty group is deleted together with its last offset.
+ * In an empty group, the retention period starts when the last member leaves. In a group that only stores offsets, the
+ * period starts at each commit. In a stable consumer group, it also starts at each commit, but offsets of subscribed
+ * topics do not expire. An empty group is deleted together with its last offset.
  */
 
 import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
@@ -35,7 +35,7 @@ export function onRetentionDeadline(shard: GroupShardState): void {
 
 /** Removes the expired offsets of a group, or the whole group; returns the number of offsets checked. */
 function expireOffsets(shard: GroupShardState, group: Group): number {
-  // Skips a group that is being written. The next sweep checks it again.
+  // Skips a group that has a write in flight. The next sweep checks the group again.
   const startMs = shard.isWriting(group.groupId) ? null : group.retentionStart();
   if (startMs === null) return 0;
   const tombstones: GroupRecord[] = [];

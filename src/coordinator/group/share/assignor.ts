@@ -93,8 +93,8 @@ function give(share: Share, slot: Slot): void {
 }
 
 /**
- * Assigns the partition `slot` when every member with room already has it. A full member takes `slot` and passes one of
- * its other partitions to the member `open`.
+ * Assigns the partition `slot` when all members that can take more partitions already have this one. A full member then
+ * takes `slot`, and passes one of its other partitions to the member `open`.
  */
 function swap(shares: readonly Share[], open: Share, slot: Slot): void {
   const full = shares.find(({ slots }) => !slots.has(slot))!;

@@ -1,7 +1,7 @@
 /**
- * ShareGroupHeartbeat (KIP-932): a member uses it to join, send its subscription, receive its assignment, and leave. A
- * step turns committed state into records. The response and the group's next step wait until these records are
- * committed. The errors have Kafka's messages.
+ * ShareGroupHeartbeat (KIP-932). A member uses this request to join, to send its subscription, to receive its
+ * assignment, and to leave. Each step reads the committed state and produces records. The response and the group's next
+ * step wait until these records are committed. The errors have Kafka's messages.
  */
 
 import type { Uuid } from "../../../core/ids.ts";
@@ -104,8 +104,8 @@ function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, ev
     const value = { memberEpoch, previousMemberEpoch, state: 0, assignedPartitions: listOf(assigned) };
     records.push({ type: "shareCurrent", key, value });
   }
-  // Sends the assignment again if the last response was lost. Kafka does not, so there the member would keep its old
-  // partitions.
+  // Sends the assignment again if the last response was lost. Kafka does not send it again, so a member on Kafka would
+  // keep its old partitions.
   const isTold = isChanged || request.memberEpoch !== before.epoch || request.subscribedTopicNames !== null;
   const response: ShareHeartbeatResponse = {
     ...{ errorCode: ErrorCode.NONE, memberId, memberEpoch },
@@ -203,7 +203,7 @@ function topicIdsOf({ topicNames }: ShareMember, topics: TopicsImage): Set<Uuid>
   return new Set(topicNames.flatMap((name) => topics.byName.get(name)?.id ?? []));
 }
 
-/** Removes a member; its partitions are assigned again with the next heartbeat of another member. */
+/** Removes a member. Its partitions are reassigned at the next heartbeat of a remaining member. */
 function remove(shard: GroupShardState, group: ShareGroup, memberId: string, onSettled: OnSettled): void {
   const { groupId } = group;
   const members = new Map(group.members);

@@ -1,4 +1,4 @@
-/** Keeps a share group's list of the partitions that have a state in the share coordinator (see {@link StateChange}). */
+/** Maintains a share group's list of partitions that have state in the share coordinator (see {@link StateChange}). */
 
 import type { Uuid } from "../../../core/ids.ts";
 import { addTo } from "../../../core/collections/lists.ts";
@@ -20,8 +20,8 @@ const NO_STATE: StatePartitions = {
 };
 
 /**
- * Finds a share group, or returns an error. With `creates`, an unknown id gives a new group, which is registered only
- * when its first record is committed.
+ * Finds a share group, or returns an error. If `creates` is set and the id is unknown, returns a new group. That group
+ * is registered only when its first record is committed.
  */
 export function findShareGroup(
   shard: GroupShardState,
@@ -164,8 +164,8 @@ function startDeleting(group: ShareGroup, partitions: readonly StatePartition[],
 }
 
 /**
- * Updates the partition lists after the share coordinator has responded. If one partition has failed, its whole topic
- * stays in progress. Otherwise the retry would mistake that partition for a newly added one.
+ * Updates the partition lists after the share coordinator has responded. If one partition has failed, the change stays
+ * in progress for its whole topic. Otherwise the retry would treat the failed partition as newly added.
  */
 function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
   const { initializing, initialized, deleting } = before;

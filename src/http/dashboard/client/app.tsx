@@ -74,7 +74,7 @@ function Screen() {
 }
 
 function App() {
-  // The key discards the state of a screen when another topic, group or subject opens.
+  // The `key` prop makes the screen lose its state when the user opens another topic, group or subject.
   return (
     <Frame>
       <Screen key={route.value.path.slice(0, 2).join("/")} />

@@ -37,7 +37,10 @@ export function rate(value: number | null | undefined): string {
   return text === UNKNOWN ? text : `${text}/s`;
 }
 
-/** The units of one minute and longer, in milliseconds. Each has the smaller unit that is shown next to it. */
+/**
+ * The time units of one minute and longer, in milliseconds. Each entry also has a smaller unit, which is shown next to
+ * the main unit.
+ */
 const longUnits = [
   { name: "d", ms: 86_400_000, rest: { name: "h", ms: 3_600_000 } },
   { name: "h", ms: 3_600_000, rest: { name: "min", ms: 60_000 } },
@@ -70,9 +73,9 @@ function digitsBehindMs(value: number | bigint): number {
 }
 
 /**
- * Formats a record's timestamp as `2026-11-20 14:03:07.123`, in the user's time zone. A value that would be tens of
- * thousands of years ahead in milliseconds is read as microseconds or nanoseconds, and shown with more digits. A value
- * that is not a time is shown as a plain number.
+ * Formats a record's timestamp as `2026-11-20 14:03:07.123`, in the user's time zone. Read as milliseconds, some values
+ * would be tens of thousands of years in the future. These values are read as microseconds or nanoseconds, and are
+ * shown with more digits. A value that is not a time is shown as a plain number.
  */
 export function timestamp(value: number | bigint | null | undefined): string {
   if (value === null || value === undefined || value < 0) return UNKNOWN;

@@ -1,5 +1,6 @@
 /**
- * The libraries of the page. They are bundled separately, so that their minified text changes only with their versions.
+ * The libraries of the page. They are bundled separately, so that their minified code changes only when a library
+ * version changes.
  */
 
 export * from "@preact/signals";

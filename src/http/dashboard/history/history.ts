@@ -1,9 +1,9 @@
 /**
- * The time series of the last hour, for the charts. A node records them for pages that are opened later, and an open
- * page adds its own samples.
+ * The time series of the last hour, for the charts. A node records the series, so that a page opened later can show
+ * them. An open page adds its own samples.
  *
- * Record rates are computed from the change of offsets between two samples. So they cover the whole cluster, no matter
- * which broker serves the page.
+ * Record rates are computed from the change of offsets between two samples. So the rates cover the whole cluster, no
+ * matter which broker serves the page.
  */
 
 import { totalLag } from "../../../core/lag.ts";
@@ -17,8 +17,8 @@ const COARSE_INTERVAL_S = 10;
 /** The maximum number of samples, regardless of their times. */
 const CAPACITY = 1_000;
 /**
- * The number of samples over which the produce rates (`ends`) and consume rates (`groups`) are averaged. Consume rates
- * need more, because groups are sampled half as often and commit in steps.
+ * The number of samples over which rates are averaged: `ends` for produce rates, `groups` for consume rates. Consume
+ * rates need more samples, because groups are sampled half as often and their committed offsets advance in jumps.
  */
 const SMOOTHING = { ends: 3, groups: 5 };
 
@@ -28,7 +28,7 @@ export interface HistoryOptions {
   /** If two samples are more than this many milliseconds apart, charts show a gap. */
   readonly gapMs: number;
   readonly smoothing?: typeof SMOOTHING;
-  /** The maximum number of series; the series of single partitions may use at most half of it. */
+  /** The maximum number of series. At most half of them may be series of single partitions. */
   readonly maxSeries?: number;
 }
 
@@ -79,7 +79,7 @@ export class History {
     if (ends.size > 0 && this.#read.rates.size === 0) this.#keep("out", sample);
     const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
     for (const [name, rate] of moving) sample.set(name, rate);
-    // Also stores the end offsets, so that {@link ageOf} can later tell how far behind in time a committed offset is.
+    // Also stores the end offsets. {@link ageOf} later uses them to convert a committed offset to a time lag.
     for (const [place, end] of ends) sample.set(`end:${place}`, end);
     this.#push(seconds, sample);
   }
@@ -94,7 +94,8 @@ export class History {
   }
 
   /**
-   * Merges in the history that the server has recorded. It replaces this page's own samples up to its last timestamp.
+   * Merges the server's recorded history into this one. The server's samples replace all samples of this page up to the
+   * server's last timestamp.
    */
   fill({ times, series }: Past): void {
     const end = times.at(-1);
@@ -114,8 +115,8 @@ export class History {
   }
 
   /**
-   * The longest interval between two samples that is not drawn as a gap. It varies, because the server's samples are
-   * further apart than the page's own.
+   * Two samples that are further apart than this are drawn with a gap. The limit varies, because the server samples
+   * less often than the page.
    */
   get #maxGapMs(): number {
     const [before, last] = this.times.slice(-2);
@@ -124,7 +125,8 @@ export class History {
   }
 
   /**
-   * How long ago the partition's end offset was `offset`, in milliseconds; null when that is before the page's history.
+   * Returns the milliseconds that have passed since the partition's end offset was `offset`. Returns null if the page's
+   * history does not reach back that far.
    */
   ageOf(topic: string, partition: number, offset: number): number | null {
     const ends = this.series(`end:${topic}/${partition}`);
@@ -160,7 +162,7 @@ export class History {
   }
 
   /**
-   * Thins out old data: drops the sample that has just become old if it is close to the previous sample. A sample that
+   * Thins out old data. When a sample becomes old, it is dropped if it is close to the previous sample. A sample that
    * marks a gap is kept.
    */
   #thin(oldSeconds: number): void {

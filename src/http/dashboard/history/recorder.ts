@@ -14,14 +14,14 @@ const PERIOD_MS = 10_000;
 /** Samples more than this many milliseconds apart are drawn as a gap, for example after the machine was suspended. */
 const GAP_MS = 300_000;
 /**
- * Up to this number of brokers, each samples every `PERIOD_MS`. In a larger cluster, each samples proportionally less
- * often.
+ * In a cluster with up to this many brokers, each broker takes a sample every `PERIOD_MS`. In a larger cluster, the
+ * interval grows in proportion to the number of brokers.
  */
 const BROKERS_AT_PERIOD = 10;
 const MAX_SERIES = 1_000;
 /**
  * The number of samples over which rates are averaged. Samples are far apart, so produce rates need no smoothing.
- * Consume rates do, because consumers commit in steps.
+ * Consume rates need smoothing, because committed offsets advance in jumps.
  */
 const SMOOTHING = { ends: 1, groups: 2 };
 

@@ -17,8 +17,8 @@ import type { HttpContext } from "../../context.ts";
 import type { BrokerLayout, Layout, TopicLayout } from "../picture.ts";
 
 /**
- * The maximum number of partitions in a layout. It is lower on a node, which has less time for this work than `sluice
- * dashboard`.
+ * The maximum number of partitions in a layout. A node has a lower limit than `sluice dashboard`, because a node has
+ * less time for this work.
  */
 const MAX_PARTITIONS = { node: 5_000, remote: 50_000 };
 
@@ -82,8 +82,8 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
 }
 
 /**
- * Takes topics from the start of `all` until they would exceed `maxPartitions` in total. Returns them sorted by name,
- * with the number of omitted topics.
+ * Takes topics from the start of `all`, as long as their total number of partitions stays within `maxPartitions`.
+ * Returns these topics sorted by name, and the number of omitted topics.
  */
 function limited<T extends { readonly partitions: readonly unknown[] }>(
   all: readonly T[],
@@ -103,7 +103,10 @@ function brokerOf({ id, rack, endpoints, fenced, inControlledShutdown }: BrokerI
   return { id, rack, host, port, isFenced: fenced, isStopping: inControlledShutdown };
 }
 
-/** Whether two images have the same layout. Many records change neither brokers nor topics. */
+/**
+ * Returns whether two metadata images have the same layout. This is common, because many metadata records change
+ * neither brokers nor topics.
+ */
 export function isSameLayout(one: MetadataImage, other: MetadataImage): boolean {
   return one.brokers === other.brokers && one.topics === other.topics && one.configs === other.configs;
 }

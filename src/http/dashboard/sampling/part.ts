@@ -54,7 +54,7 @@ export class Part<T> {
     this.#refreshedMs = -Infinity;
   }
 
-  /** Refreshes the value when it is due; resolves when the refresh in progress, if any, is done. Never rejects. */
+  /** Refreshes the value if a refresh is due. Resolves when any running refresh is done. Never rejects. */
   async refresh(onFailure: (error: unknown) => void): Promise<void> {
     const nowMs = this.#clock.monotonicMs();
     if (this.#refreshing === null && nowMs - this.#refreshedMs >= this.#waitMs) {

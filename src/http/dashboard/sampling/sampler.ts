@@ -28,7 +28,10 @@ import { isSameLayout, layoutOfCluster, layoutOfImage } from "./layout.ts";
 import { Part } from "./part.ts";
 import { groupsOf, offsetsOf, placesOf, storageOf } from "./pictures.ts";
 
-/** The refresh interval of each kind of data in milliseconds, and the time added for each item, such as a partition. */
+/**
+ * The refresh interval of each kind of data, in milliseconds. An interval can grow by a fixed time per item, for
+ * example per partition.
+ */
 const INTERVALS = {
   layout: { everyMs: 900, perItemMs: 0.5 },
   offsets: { everyMs: 900, perItemMs: 2 },
@@ -38,7 +41,7 @@ const INTERVALS = {
   local: { everyMs: 900, perItemMs: 1 },
   transactions: { everyMs: 2_900, perItemMs: 4 },
 };
-/** Start offsets are refreshed only once per this many refreshes of the end offsets. */
+/** The number of end offset refreshes for each refresh of the start offsets. */
 const STARTS_EVERY = 10;
 /** How long a live update waits for data that is being refreshed, in milliseconds. */
 const WAIT_MS = 250;

@@ -68,8 +68,8 @@ export interface Match {
 }
 
 /**
- * The route for a request. Returns the path's supported methods if this method is unsupported, and null for an unknown
- * path.
+ * Returns the route for a request. If the path exists but does not support the method, returns the supported methods.
+ * Returns null for an unknown path.
  */
 export function findRoute(method: string, path: string): Match | readonly string[] | null {
   const parts = path.replace(/(?<=.)\/$/, "").split("/").map(decodeURIComponent);

@@ -1,4 +1,4 @@
-/** Routes for schemas by id, for consumers, and for lists of schemas. */
+/** The routes that list schemas, and the routes with which consumers get a schema by its id. */
 
 import { addTo } from "../../../core/collections/lists.ts";
 import { listsOf } from "../../../registry/changes/data_contract.ts";
@@ -21,8 +21,8 @@ import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "../sche
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
 /**
- * Finds the schema versions with this `id` in the context of `subject`. Returns none unless one of them belongs to
- * `subject`. If `subject` names no context, all contexts are searched.
+ * Finds the schema versions with this `id` in the context of `subject`. The result is empty unless one of these
+ * versions belongs to `subject`. If `subject` has no context, all contexts are searched.
  */
 function versionsWith(state: RegistryState, id: number, subject: string): readonly StoredSchema[] {
   const { context, name } = parseSubject(subject);
@@ -35,7 +35,7 @@ function versionsWith(state: RegistryState, id: number, subject: string): readon
 }
 
 /**
- * Returns the schema versions that have the id in the request's path and are visible to the sender. Throws
+ * Returns the schema versions for the id in the request's path. Includes only versions that the sender may see. Throws
  * `RegistryError` if there are none.
  */
 async function byId(

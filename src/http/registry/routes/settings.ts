@@ -107,7 +107,10 @@ export async function deleteMode(request: RegistryRequest): Promise<object> {
   return { mode: await request.registry.change((basis) => removeMode(subject, basis, isRecursive)) };
 }
 
-/** Tests the compatibility of a schema with one version, or with all versions that the subject's level requires. */
+/**
+ * Tests whether a schema is compatible with one given version, or with all versions that the subject's compatibility
+ * level covers.
+ */
 export async function testCompatibility(request: RegistryRequest): Promise<object> {
   const subject = subjectIn(request);
   demandSight(request.sender, subject);

@@ -27,7 +27,7 @@ import { registeredJson, textOf, versionInFormat, versionJson } from "../schema_
 /** The subject prefix that matches all contexts. */
 export const ANY_CONTEXT = ":*:";
 
-/** Returns whether a request asks for results with, without or only with deleted versions. */
+/** Returns how a request treats deleted versions: it includes them, excludes them, or asks only for them. */
 export function deletedIn(request: RegistryRequest): Deleted {
   return flag(request, "deletedOnly") ? "only" : flag(request, "deleted") ? "with" : "without";
 }
@@ -40,8 +40,8 @@ export function pageOf<T>(request: RegistryRequest, all: readonly T[]): readonly
 }
 
 /**
- * The `subjects` that match the request's prefix and that the sender may see. A prefix without a context refers to the
- * default context. `otherwise` is used if the request has no prefix.
+ * Returns the `subjects` that match the request's prefix and that the sender may see. A prefix without a context refers
+ * to the default context. The parameter `otherwise` is used if the request has no prefix.
  */
 export function matchingSubjects(
   { query, sender }: RegistryRequest,
@@ -80,7 +80,7 @@ export async function listVersions(request: RegistryRequest): Promise<readonly n
   return pageOf(request, state.versions(subject, deleted).map(({ version }) => version));
 }
 
-/** Returns the schema version that the request's path names. Throws `RegistryError` if it does not exist. */
+/** Returns the schema version that is specified in the request's path. Throws `RegistryError` if it does not exist. */
 async function requestedVersion(
   request: RegistryRequest,
   deleted: "with" | "without" = flag(request, "deleted") ? "with" : "without",
@@ -118,8 +118,8 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
   const sent = schemaIn(request, subject);
   const { version, isCompleted } = await request.registry.change((basis) => register(sent, basis));
   if (isCompleted) return registeredJson(version, request);
-  // The response omits the schema text, so that serialisers keep using the text that they sent, which may be in another
-  // format.
+  // The response omits the schema text, so that serialisers keep using the text that they sent. Their text may be in
+  // another format.
   return request.isTolerant
     ? { id: version.id, version: version.version, guid: guidOf(version) }
     : { id: version.id };

@@ -13,8 +13,8 @@ import { Problem } from "../problem.ts";
 /** The timeout for receiving a request body, in milliseconds. */
 const SLOWEST_MS = 10_000;
 /**
- * A request whose body has been arriving for this many milliseconds may be rejected to free its slot for another
- * request.
+ * The time in milliseconds after which an incomplete body counts as slow. A request with a slow body may be rejected to
+ * free its slot for another request.
  */
 const SLOW_MS = 1_000;
 /** The interval of the check for slow senders, in milliseconds. */
@@ -58,8 +58,9 @@ export class BodyReader {
   }
 
   /**
-   * The body of a request. Throws a {@link Problem}: 413 when it is too large, 415 for an unknown encoding or charset,
-   * 400 when it is truncated or times out, 503 when other requests use up the memory or the slots.
+   * Reads the body of a request. Throws a {@link Problem} on failure. Status 413 means that the body is too large, and
+   * 415 that its encoding or charset is unknown. Status 400 means that the body is truncated or timed out. Status 503
+   * means that other requests use up the memory or the slots.
    */
   async read(request: Request, maxBytes: number): Promise<string> {
     const encodings = encodingsOf(request);
@@ -108,8 +109,8 @@ export class BodyReader {
   }
 
   /**
-   * Frees a slot by rejecting the body that has been arriving for the longest time. Throws a {@link Problem} if even
-   * that body is not slow.
+   * Frees a slot by rejecting the oldest incomplete body. If that body does not count as slow yet, throws a
+   * {@link Problem} instead.
    */
   #makePlace(places: number): void {
     const [oldest] = this.#waiting;
@@ -152,7 +153,10 @@ export class BodyReader {
 
 type Bytes = ArrayBuffer | Uint8Array;
 
-/** The charset of the request's body; null if none is given or if it is UTF-8, the charset of JSON. */
+/**
+ * Returns the charset of the request's body. Returns null if no charset is given. Also returns null for UTF-8, the
+ * standard charset of JSON.
+ */
 function charsetOf(request: Request): string | null {
   const type = request.headers.get("content-type");
   const named = type === null ? undefined : /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1];

@@ -1,6 +1,6 @@
 /**
- * The routes for members of a group that use HTTP: register, heartbeat, commit and leave. All state is in the group's
- * coordinator, so each request may go to another node.
+ * The routes with which HTTP clients act as group members: register, heartbeat, commit and leave. The group's
+ * coordinator holds all state, so each request may go to a different node.
  */
 
 import { NetworkError } from "../../../platform/network/network.ts";
@@ -49,7 +49,10 @@ const instanceId = optional(
   nullable(string({ description: "The name of a static member (KIP-345).", minLength: 1, maxLength: 249 })),
 );
 
-/** A name that the member chooses itself. A member that uses it need not remember its member id and generation id. */
+/**
+ * A name that the member chooses itself. With this name, the member does not have to remember its member id and
+ * generation id.
+ */
 const consumerId = optional(string({
   description: "A name of the member's own choice; with it neither memberId nor generationId is needed.",
   minLength: 1,

@@ -60,7 +60,7 @@ export function recordsOf(
 
 /**
  * Rejects writes to the topic that stores stream programs. A program runs with the permissions of the principal that
- * wrote it, and this node writes HTTP records under its own principal.
+ * wrote it. This node writes HTTP records under its own principal, so the program would get the node's permissions.
  */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;

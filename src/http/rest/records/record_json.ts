@@ -84,7 +84,7 @@ export const newRecord = named(
 );
 export type NewRecord = Infer<typeof newRecord>;
 
-/** A new record whose key and value a schema may already have encoded to bytes. */
+/** A new record. Its key and value may already be bytes that were encoded with a schema. */
 export type ReadyRecord = Omit<NewRecord, "key" | "value"> & {
   readonly key?: Json | Uint8Array | undefined;
   readonly value?: Json | Uint8Array | undefined;

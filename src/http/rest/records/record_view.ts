@@ -1,6 +1,6 @@
 /**
- * Converts records to the output format of one request. A record is decoded with its schema only if the sender has the
- * Describe permission for a subject of that schema.
+ * Converts records to the output format of one request. A record is decoded with its schema only if the sender may see
+ * that schema. This requires the Describe permission for one of the schema's subjects.
  */
 
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
@@ -100,8 +100,8 @@ export class RecordView {
     }
     await readable.forEach(fetched, (record) => {
       const goesOn = visit(record);
-      // Ends the response after a record that reached the decoding limit, because the next record may take just as
-      // long.
+      // Ends the response after a record that reached the decoding limit, because the next record may be just as slow
+      // to decode.
       if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
       return goesOn;
     }, {

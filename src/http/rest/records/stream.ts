@@ -1,7 +1,7 @@
 /**
  * `GET /topics/{topic}/stream`: sends new records as server-sent events, until the client disconnects. A slow client
- * slows down the fetching. After each fetch, the last event has an id with the next offset of every partition. Browsers
- * send this id when they reconnect.
+ * slows down the fetching. The last event of each fetch has an id that contains the next offset of every partition.
+ * Browsers send this id when they reconnect.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -120,8 +120,8 @@ async function startOffsets(
 }
 
 /**
- * Parses an event id: `PARTITION-OFFSET` pairs separated by commas. The result has only the partitions that the id
- * names.
+ * Parses an event id: `PARTITION-OFFSET` pairs separated by commas. The result has only the partitions that are listed
+ * in the id.
  */
 export function offsetsOfId(id: string): Map<number, number> {
   const found = new Map<number, number>();
@@ -202,8 +202,8 @@ export class RecordStream {
         const chunk = this.#chunks?.next().value;
         if (chunk !== undefined) {
           controller.enqueue(chunk);
-          // Yields to the event loop after a full chunk. Otherwise, with a fast client, sending a large record would
-          // block the thread until the end.
+          // Yields to the event loop after a full chunk. Otherwise a fast client that reads a large record would block
+          // the thread until the whole record is sent.
           return chunk.length < CHUNK_BYTES ? undefined : await this.#rest.http.timers.yield();
         }
         this.#chunks = null;

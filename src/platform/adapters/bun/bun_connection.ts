@@ -1,6 +1,6 @@
 /**
- * A connection over a Bun socket. Bun pushes received data, so the connection buffers a limited amount until it is
- * read.
+ * A connection over a Bun socket. Bun delivers received data without being asked, so the connection buffers a limited
+ * amount until the caller reads it.
  */
 
 import { assert } from "../../../core/assert.ts";
@@ -9,7 +9,7 @@ import type { Address, Connection, NetworkError } from "../../network/network.ts
 import type { BunSocket } from "./bun_sockets.ts";
 import { closedError, networkError, plainHost, systemError } from "../network/network_errors.ts";
 
-/** The connection stops reading from its socket while more bytes than this are unread. */
+/** The connection stops reading from its socket while its buffer holds more than this many unread bytes. */
 const UNREAD_BYTES = 524288;
 
 /** The data attached to a socket: its connection, once it is open. */
@@ -122,8 +122,8 @@ export class BunConnection implements Connection {
   }
 
   /**
-   * Whether all data that Bun has delivered is consumed, so that the next data can be read directly from the operating
-   * system.
+   * Whether the caller has consumed all data that Bun has delivered. The next data can then be read directly from the
+   * operating system.
    */
   protected get isReadUp(): boolean {
     return this.#unreadBytes === 0 && this.#state === "open";

@@ -22,7 +22,8 @@ import { connectTimeoutError, networkError, systemError } from "../network/netwo
 import type { SystemTlsContext } from "../network/tls_context.ts";
 
 /**
- * The data attached to a plaintext socket: its connection once it is open, and a callback that is called when it opens.
+ * The data attached to a plaintext socket. It holds the connection once the socket is open, and a callback that reports
+ * the opening.
  */
 interface TcpData extends SocketData {
   readonly onOpen: (connection: BunTcpConnection) => void;

@@ -13,7 +13,10 @@ export interface BunSocket<Data> {
   readonly localPort: number | undefined;
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
-  /** Returns how many bytes the system accepted: fewer than requested when its buffer is full, -1 once closed. */
+  /**
+   * Returns how many bytes the system accepted. That is fewer than requested if the system's buffer is full. Returns -1
+   * if the socket is closed.
+   */
   write(bytes: Uint8Array, from?: number, length?: number): number;
   /** Ends the writing direction. */
   shutdown(): void;

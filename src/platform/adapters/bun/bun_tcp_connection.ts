@@ -12,8 +12,8 @@ import { cork, receive, sendBefore, sendFile, sendUnpaced } from "../linux_calls
 import { networkError, systemError } from "../network/network_errors.ts";
 
 /**
- * When sendfile stops early, this many bytes are written through Bun instead. Bun reports free socket space only after
- * one of its own writes was incomplete.
+ * The number of bytes that are written through Bun when sendfile stops early. This is needed to learn when the socket
+ * has space again. Bun reports free space only after one of its own writes was incomplete.
  */
 const PROBE_BYTES = 16384;
 
@@ -24,13 +24,16 @@ const PAGE_BYTES = 4096;
 export class BunTcpConnection extends BunConnection {
   /** Whether the peer is on this machine. */
   #isLocal = false;
-  /** True while TCP pacing may still be on for a local peer, where it only slows sending. */
+  /**
+   * True while TCP pacing may still be enabled for a peer on the same machine. For such a peer, pacing only slows
+   * sending.
+   */
   #isPaced = false;
 
   /**
-   * Pauses the socket until {@link take} is called. Bun accepts all pending connections, sometimes hundreds, in one
-   * iteration of the event loop. Without the pause, it would read all their data in the next iteration and delay other
-   * work.
+   * Pauses the socket until {@link take} is called. Bun accepts all pending connections in one iteration of the event
+   * loop, and there may be hundreds. Without the pause, Bun would read the data of all these connections in the next
+   * iteration and delay other work.
    */
   wait(): void {
     this.socket.pause();
@@ -75,9 +78,9 @@ export class BunTcpConnection extends BunConnection {
   }
 
   /**
-   * Sends as much of the file range as the socket accepts, skipping the first `done` bytes, and returns the number of
-   * bytes sent. If the socket is full, writes a little through Bun and waits: Bun reports free space only after one of
-   * its own writes was incomplete.
+   * Sends the file range, skipping the first `done` bytes, until the socket accepts no more. Returns the number of
+   * bytes sent. If the socket is full, writes a few bytes through Bun and waits. This is needed because Bun reports
+   * free space only after one of its own writes was incomplete.
    */
   async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
     if (!range.isIntact()) throw this.#changed();
@@ -112,12 +115,13 @@ function readPart(
 }
 
 /**
- * Returns `before` followed by the range's first bytes up to the next page boundary, so that sendfile starts at a whole
- * page. Returns null if they cannot be read.
+ * Returns `before` followed by the first bytes of the range, up to the next page boundary. Then sendfile can start at a
+ * whole page. Returns null if these bytes cannot be read.
  *
- * Linux sends at most 16 pages of a file at once. On loopback, they fill a TCP segment only if the first page is whole.
- * A smaller segment stalls the reader for 40 ms if its buffer holds two segments, as in Kafka's consumers: the next
- * segment does not fit, and the system delays its report that the first was read.
+ * Linux sends at most 16 pages of a file at once. On loopback, these pages fill a TCP segment only if the first page is
+ * whole. A smaller segment can stall the reader for 40 ms. This happens if the reader's buffer holds two segments, as
+ * in Kafka's consumers. The next segment then does not fit, and the system is slow to report that the first segment was
+ * read.
  */
 function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {
   const missing = Math.min((PAGE_BYTES - range.position % PAGE_BYTES) % PAGE_BYTES, range.byteLength);

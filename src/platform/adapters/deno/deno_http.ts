@@ -1,6 +1,6 @@
 /**
  * Serves plain HTTP with Deno.serve. On Deno, Sluice's own HTTP server needs 1.8 times as much CPU for a small REST
- * produce, so it is used there only for TLS. The other runtimes always use Sluice's own server.
+ * produce. So Deno uses Sluice's own server only for TLS. The other runtimes always use Sluice's own server.
  */
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";
@@ -26,8 +26,8 @@ class DenoHttpServer implements HttpServer {
   }
 
   /**
-   * Stops the server, and waits at most `graceMs` for open requests. They are not aborted, because Deno's abort signal
-   * fails during shutdown.
+   * Stops the server, and waits at most `graceMs` for open requests. Open requests are not aborted, because Deno's
+   * abort signal fails during shutdown.
    */
   stop(graceMs: number): Promise<void> {
     return new Promise((resolve) => {

@@ -8,8 +8,8 @@ const TYPES: Readonly<Record<string, string>> = { ptr: "buffer", i64_fast: "i64"
 const typeOf = (name: string) => (TYPES[name] ?? name) as Deno.NativeType;
 
 /**
- * Returns the function that loads a native library, or undefined without Deno's FFI permission. It does not prompt for
- * the permission, because FFI is only an optimization.
+ * Returns the function that loads a native library. Returns undefined if Deno's FFI permission is not granted. The user
+ * is not prompted for the permission, because FFI is only an optimization.
  */
 export function denoOpenLibrary(): OpenLibrary | undefined {
   if (Deno.permissions.querySync({ name: "ffi" }).state !== "granted") return undefined;

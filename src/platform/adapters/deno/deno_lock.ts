@@ -5,7 +5,7 @@ import type { DirectoryLock } from "../../disk.ts";
 import { onDisk } from "../disk/disk_errors.ts";
 import { HOLDER_BYTES, holderText, lockedError } from "../disk/lock_holder.ts";
 
-/** Takes the exclusive lock of the directory `path`; fails with "locked" when another holds it. */
+/** Takes the exclusive lock of the directory `path`. Fails with "locked" if the lock is already held. */
 export function denoLockDirectory(path: string): DirectoryLock {
   const options = { read: true, write: true, create: true };
   const file = onDisk("lock", path, () => Deno.openSync(join(path, ".lock"), options));

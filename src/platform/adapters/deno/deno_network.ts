@@ -1,4 +1,7 @@
-/** TCP in Deno. It reads directly into the caller's buffer and so is about twice as fast as node:net there. */
+/**
+ * TCP in Deno. This implementation reads directly into the caller's buffer. On Deno, that is about twice as fast as
+ * node:net.
+ */
 
 import { assert } from "../../../core/assert.ts";
 import {

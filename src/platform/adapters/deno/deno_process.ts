@@ -96,7 +96,7 @@ export function denoProcess(): Process {
     tellReady,
     writeOwnFile,
     exit: (code) => Deno.exit(code),
-    // Always false, because Deno exits on SIGHUP even if the process inherited the setting to ignore it.
+    // Always false. Deno exits on SIGHUP even if the parent process has set that signal to be ignored.
     outlivesTerminal: false,
     onSignal(signal, handler) {
       Deno.addSignalListener(signal, handler);

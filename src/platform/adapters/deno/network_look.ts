@@ -1,7 +1,7 @@
 /**
- * Runs callbacks after Deno has polled the network. Deno polls when its event loop is idle, and otherwise only every 61
- * iterations. The loop is never idle during long work, or while other threads keep returning results, as when thousands
- * of small files are written.
+ * Runs callbacks after Deno has polled the network. Deno polls when its event loop is idle. A busy loop polls only
+ * every 61 iterations. The loop is never idle during long work. It is also never idle while other threads keep
+ * returning results, for example when thousands of small files are written.
  *
  * So this module spins through 61 iterations, which takes half a millisecond. A timer would take four times as long,
  * and would not help while results keep arriving.

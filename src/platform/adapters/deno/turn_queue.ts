@@ -2,8 +2,8 @@
  * Schedules the steps of long work in request order, each in a later iteration of the event loop. After some
  * milliseconds of work, the next step waits until the loop has polled the network.
  *
- * Without this, network I/O would starve. A busy Deno loop polls only every 61 iterations. Bun and Node poll in every
- * iteration, but run all scheduled steps in one.
+ * Without this wait, network I/O would starve. A busy Deno loop polls only every 61 iterations. Bun and Node poll in
+ * every iteration, but they run all scheduled steps in a single iteration.
  */
 
 import { Deque } from "../../../core/collections/deque.ts";
@@ -26,7 +26,9 @@ export class TurnQueue {
   readonly #waiting = new Deque<() => void>();
   /** The queue of short steps. They run first, because other requests are waiting for them. */
   readonly #short = new Deque<() => void>();
-  /** When the current uninterrupted run of steps began; null if the last iteration of the event loop ran no step. */
+  /**
+   * The start time of the current uninterrupted run of steps; null if the last iteration of the event loop ran no step.
+   */
   #startMs: number | null = null;
   /** True while all queued steps are paused until the next network poll. */
   #isResting = false;
@@ -44,8 +46,8 @@ export class TurnQueue {
   }
 
   /**
-   * Resumes one waiting step, or postpones it until after a network poll if the work has run for too long. It is
-   * scheduled once for each waiting step.
+   * Resumes one waiting step. If the work has run for too long, postpones the step until after a network poll. This
+   * function is scheduled once for each waiting step.
    */
   readonly #step = (): void => {
     const { nextTurn, afterNetwork, nowMs } = this.#parts;

@@ -9,8 +9,8 @@ import { makeTemporaryDirectory } from "./temporary_directory.ts";
 const PREFIX = "sluice-ephemeral-";
 
 /**
- * Creates an empty temporary directory for one broker's data. Also removes such directories that killed processes have
- * left.
+ * Creates an empty temporary directory for one broker's data. Also removes the temporary directories of processes that
+ * were killed.
  */
 export function makeEphemeralDirectory(disk: Disk): string {
   const path = makeTemporaryDirectory(PREFIX);
@@ -24,8 +24,7 @@ export function makeEphemeralDirectory(disk: Disk): string {
 
 /**
  * Removes a temporary directory if its broker was killed. A broker writes its process id into the lock file after
- * locking, and empties the file when it stops. So a lock file that has text but is not locked belongs to a killed
- * process.
+ * locking, and empties the file when it stops. So if the file has text but is not locked, the broker was killed.
  */
 function removeAbandoned(path: string, disk: Disk): void {
   try {

@@ -135,9 +135,9 @@ export class FsDisk implements Disk, FileTools {
   }
 
   /**
-   * Writes a temporary file and renames it to `path`. All steps run in other threads, because each can block. rename(2)
-   * frees the replaced file's blocks before it returns, which takes up to 25 ms with the mount option `discard`.
-   * Creating and closing a file may wait for the journal.
+   * Writes a temporary file and renames it to `path`. All steps run in other threads, because each step can block.
+   * Creating and closing a file may wait for the journal. The rename(2) call frees the blocks of the replaced file
+   * before it returns. That takes up to 25 ms with the mount option `discard`.
    */
   async #replaceFile(path: string, bytes: Uint8Array): Promise<void> {
     const temporary = `${path}.tmp`;
@@ -150,7 +150,7 @@ export class FsDisk implements Disk, FileTools {
     }
   }
 
-  /** Writes and syncs the whole content of a file, which may exist. */
+  /** Writes the whole content of a file and syncs it. The file may already exist. */
   async #writeDurably(path: string, bytes: Uint8Array): Promise<void> {
     const descriptor = await opened(path, "w");
     try {
@@ -267,8 +267,8 @@ export class FsDisk implements Disk, FileTools {
       await this.#together.flush();
       return true;
     } catch {
-      // The shared sync failed: the `sync` command is missing, no file descriptor is left to start it, or a disk has
-      // failed. The caller then syncs each file, which reports a failed disk.
+      // The shared sync failed. Possible causes are a missing `sync` command, a lack of file descriptors to start the
+      // command, or a failed disk. The caller then syncs each file separately, and those syncs report a failed disk.
       return false;
     }
   }

@@ -20,7 +20,7 @@ import { SharedFlush } from "./shared_flush.ts";
 /** Whether a range of an open file is in the system's cache. */
 export type IsCached = (descriptor: number, position: number, length: number) => boolean;
 
-/** The functions of a disk that its files use. */
+/** The functions that a disk provides to its open files. */
 export interface FileTools {
   /** Checks whether a file range is in the page cache; null if the system does not support that. */
   readonly isCached: IsCached | null;
@@ -42,8 +42,8 @@ export class FsFile implements DiskFile {
   readonly #isStream: boolean;
   #closed = false;
   /**
-   * The number of running asynchronous operations. The descriptor is closed only after they end, so that its number is
-   * not reused under them.
+   * The number of running asynchronous operations. The descriptor is closed only after they end. Otherwise another file
+   * could get the same descriptor number while they still use it.
    */
   #pending = 0;
   readonly #flushes = new SharedFlush(() => this.#flush());

@@ -1,7 +1,7 @@
 /**
  * Access to mounts that may hang, such as NFS, over node:fs. A hanging operation blocks one of the runtime's I/O
- * threads. Bun has one per processor and at least two, Node has four, and Deno has 32. So the number of concurrent
- * operations is limited, to leave threads for other disks.
+ * threads, and there are few of them. Bun has one thread per processor and at least two, Node has four, and Deno has
+ * 32. So the number of concurrent operations is limited, to leave threads for other disks.
  */
 
 import * as fs from "node:fs";
@@ -139,8 +139,8 @@ export class FsMount implements Mount {
   }
 
   /**
-   * Queues `call`, and rejects if it does not finish within the timeout. With `always`, `call` still runs after a
-   * timeout in the queue. `undo` cleans up a result that arrives after the timeout.
+   * Queues `call`, and rejects if the call does not finish within the timeout. If `always` is set, `call` runs even if
+   * it has already timed out in the queue. `undo` cleans up a result that arrives after the timeout.
    */
   #run<T>(
     action: string,

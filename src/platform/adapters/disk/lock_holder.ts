@@ -1,7 +1,7 @@
 /**
- * The content of a directory's `.lock` file: the process id of the holder. It lets a second process name the holder in
- * its error message. The lock itself is the kernel's (flock), so Deno and Bun exclude each other and a dead process
- * holds no lock.
+ * The content of a directory's `.lock` file, which is the process id of the lock holder. A second process shows this id
+ * in its error message. The lock itself is a kernel lock (flock). So it works between Deno and Bun processes, and a
+ * dead process holds no lock.
  */
 
 import process from "node:process";

@@ -1,6 +1,6 @@
 /**
- * Handles the limit of open files: closes files that can be closed when the limit is reached, and limits how many
- * files other threads open at the same time.
+ * Handles the limit of open files. When the limit is reached, closes files that do not have to stay open. Also limits
+ * how many files other threads open at the same time.
  */
 
 import { LimitedRuns } from "../../../core/work/limited_runs.ts";
@@ -23,8 +23,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Registers a callback that closes some files when descriptors run out, and returns whether it closed any. The
-   * returned function unregisters it.
+   * Registers a callback for the case that descriptors run out. The callback closes some files and returns whether it
+   * closed any. This method returns a function that unregisters the callback.
    */
   add(close: () => boolean): () => void {
     this.#closers.add(close);
@@ -56,8 +56,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Raises the limit of concurrent file tasks during shutdown. Tasks then wait for a sync of the whole file system, and
-   * only concurrent tasks can share one such sync.
+   * Raises the limit of concurrent file tasks during shutdown. At that time, each task waits for a sync of the whole
+   * file system. Only tasks that run concurrently can share one such sync.
    */
   raiseLimit(atOnce: number): void {
     this.#aside.raise(atOnce);

@@ -3,11 +3,11 @@
 import { SharedRuns } from "../../../core/work/shared_runs.ts";
 
 /**
- * Shares flushes between concurrent callers. One flush serves every call made before it began. A call during a flush
- * waits for the next flush, because the caller may have written newer bytes.
+ * Shares flushes between concurrent callers. One flush serves all calls that were made before the flush began. A call
+ * during a flush waits for the next flush, because the caller may have written newer bytes.
  *
- * After one failure, all flushes fail. The system may have dropped the pages that it could not write, and would report
- * success the next time.
+ * After one failure, all later flushes fail too. The operating system may have dropped the pages that it could not
+ * write, and would wrongly report success the next time.
  */
 export class SharedFlush {
   readonly #runs: SharedRuns;

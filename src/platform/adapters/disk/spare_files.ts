@@ -16,9 +16,9 @@ export class SpareFiles {
   }
 
   /**
-   * Refills the reserve to `count` descriptors. Returns a lower bound for the number of open files and connections, or
-   * the limit `mostFiles` if none can be opened. The bound is the number of a new descriptor, because the system
-   * assigns the lowest free number.
+   * Refills the reserve to `count` descriptors. Returns a lower bound for the number of open files and connections. To
+   * get this bound, it opens one more descriptor and takes its number, because the system always assigns the lowest
+   * free number. Returns the limit `mostFiles` if no descriptor can be opened.
    */
   fill(count: number, mostFiles: number): number {
     try {

@@ -21,11 +21,12 @@ const PRIORITY = 10;
 /**
  * The source code of the thread that receives responses.
  *
- * On Deno it reads a response in parts, because Deno keeps whole responses in memory for a long time. On Bun it reads
- * the whole response, which is twice as fast. It reports a response that is too long as a length of `room` + 1.
+ * On Deno the thread reads a response in parts, because Deno keeps whole responses in memory for a long time. On Bun it
+ * reads the whole response, which is twice as fast. If a response is too long, the thread reports the length `room` +
+ * 1.
  *
- * The thread stops writing when a request is cancelled. The cancellation always arrives before the next request, which
- * may use the same memory.
+ * The thread stops writing when a request is cancelled. The next request may use the same memory, but the cancellation
+ * always arrives before that request.
  */
 const RECEIVE = `
 const fs = require("node:fs");
@@ -110,8 +111,8 @@ class AnswerReceiver {
     thread.ref();
     const { buffer: memory, byteOffset: position, length: room } = target;
     const headers = [...request.headers];
-    // Passes the buffer with a position and length instead of a view. Deno passes a view to a thread slowly, but the
-    // buffer itself at no cost.
+    // Passes the buffer with a position and length instead of a view. In Deno, passing a view to a thread is slow, but
+    // passing the buffer itself costs nothing.
     thread.postMessage({ id, request: { url, method, headers, memory, position, room } });
     const onAbort = () => {
       thread.postMessage({ id });
@@ -136,8 +137,8 @@ class AnswerReceiver {
     thread.on("message", (outcome: Outcome) => this.#waiting.get(outcome.id)?.resolve(outcome));
     let reason = new Error("the thread that receives responses has exited");
     thread.on("error", (error: Error) => reason = error);
-    // Rejects the pending requests only when the thread has exited. Until then it can still write to their memory, so
-    // that memory must not be reused.
+    // Rejects the pending requests only after the thread has exited. Until then, the thread can still write to the
+    // memory of these requests, so that memory must not be reused.
     thread.on("exit", () => {
       this.#thread = null;
       for (const { reject } of this.#waiting.values()) reject(reason);

@@ -1,6 +1,6 @@
 /**
- * Sends requests that use custom keys and trusted certificates, or that bypass the environment's proxy. `fetch`
- * supports neither on any of the runtimes.
+ * Sends the requests that `fetch` does not support on any of the runtimes. These are requests with custom keys and
+ * trusted certificates, and requests that bypass the environment's proxy.
  */
 
 import { Agent, type IncomingMessage, request as httpRequest } from "node:http";

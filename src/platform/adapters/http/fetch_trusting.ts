@@ -6,7 +6,10 @@ import { directRequest } from "./direct_request.ts";
 /** Deno's HTTP clients, cached by their trusted authorities, so that connections are reused. */
 const denoClients = new Map<string, Deno.HttpClient>();
 
-/** Sends `request`, and also trusts `authorities`, which are certificates in PEM format. Follows no redirects. */
+/**
+ * Sends `request`. Trusts the certificates in `authorities` (PEM format) in addition to the default ones. Follows no
+ * redirects.
+ */
 export function fetchTrusting(request: Request, authorities: string): Promise<Response> {
   if ("Deno" in globalThis) {
     const client = denoClients.get(authorities) ?? Deno.createHttpClient({ caCerts: [authorities] });

@@ -34,8 +34,8 @@ export interface RequestHead {
 }
 
 /**
- * The body of a request: all its bytes if they have already arrived, otherwise a generator of its parts. Null if there
- * is no body.
+ * The body of a request. If the whole body has already arrived, this is its bytes. Otherwise it is a generator of the
+ * body's parts. Null means that there is no body.
  */
 export type RequestBody = Bytes | AsyncGenerator<Bytes, void> | null;
 
@@ -165,8 +165,8 @@ export class Http1Input {
 }
 
 /**
- * Parses a request line and headers. Throws {@link BadRequestError} for invalid syntax, including any that another
- * program could parse differently.
+ * Parses a request line and headers. Throws {@link BadRequestError} for invalid syntax. Ambiguous syntax, which another
+ * program could parse differently, also counts as invalid.
  */
 function headOf(text: string): RequestHead {
   if (/\r(?!\n)|[^\r]\n|\0/.test(text)) {

@@ -31,7 +31,9 @@ const reasons: Readonly<Record<number, string>> = {
   505: "HTTP Version Not Supported",
 };
 
-/** How many microtasks to wait to see whether a body stream has already ended. It is more than any runtime needs. */
+/**
+ * The number of microtasks to wait before checking whether a body stream has already ended. No runtime needs this many.
+ */
 const MICROTASKS = 10;
 const LAST_CHUNK = Buffer.from("0\r\n\r\n");
 
@@ -112,7 +114,7 @@ async function sendParts(
 }
 
 /**
- * Returns true if the read `next` reports the end of the body within a few microtasks. The whole body is then
+ * Returns true if the pending read, `next`, reports the end of the body within a few microtasks. The whole body is then
  * available, and its length is known.
  */
 async function isOver(next: Promise<{ readonly done: boolean }>): Promise<boolean> {

@@ -1,6 +1,6 @@
 /**
- * An HTTP/1.1 server over a {@link Network}, for every runtime. Bun's own server cannot handle pipelining: it closes
- * the connection if a second request arrives while it is still processing the first.
+ * An HTTP/1.1 server over a {@link Network}, for every runtime. Bun's own server cannot handle pipelining. It closes
+ * the connection if a second request arrives while the first is still being processed.
  */
 
 import { formatAddress } from "../../network/address.ts";
@@ -44,7 +44,9 @@ class ServedConnection {
   /** True while the connection waits for the next request. */
   isIdle = true;
   #isWatched = false;
-  /** When bytes were last sent or received, in monotonic milliseconds; null while the handler is working. */
+  /**
+   * The time at which bytes were last sent or received, in monotonic milliseconds; null while the handler is working.
+   */
   #movedMs: number | null = systemClock.monotonicMs();
 
   constructor(connection: Connection, serving: Serving) {
@@ -67,8 +69,8 @@ class ServedConnection {
   }
 
   close(): void {
-    // Clears `isIdle`, so that the connection is not counted as closed a second time. It stays in the server's list
-    // until its read fails.
+    // Clears `isIdle`, so that the connection is not counted as closed a second time. The connection stays in the
+    // server's list until its pending read fails.
     this.isIdle = false;
     this.#onLeft();
     this.#connection.close();

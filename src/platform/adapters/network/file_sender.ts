@@ -1,6 +1,6 @@
 /**
- * Sends part of a file through buffers that all connections share. Used where the system cannot copy a file to a socket
- * directly. A client that stops reading holds only one small buffer, however long its response is.
+ * Sends part of a file through buffers that all connections share. This is used if the system cannot copy a file to a
+ * socket directly. If a client stops reading, it holds only one small buffer, even for a very long response.
  */
 
 import { readSync } from "node:fs";
@@ -25,7 +25,7 @@ const TURN_BYTES = 4 * 1024 * 1024;
  * adds overhead.
  */
 const BUSY_TURN_BYTES = 1024 * 1024;
-/** The number of waiting connections from which {@link BUSY_TURN_BYTES} applies. */
+/** {@link BUSY_TURN_BYTES} applies when at least this many connections are waiting. */
 const BUSY_CONNECTIONS = 8;
 /** How many unused buffers of each size are kept. */
 const KEPT_COUNT = 8;

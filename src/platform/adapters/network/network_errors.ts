@@ -50,7 +50,9 @@ const meanings: Readonly<Record<string, Meaning>> = {
   Interrupted: closed,
 };
 
-/** The plain IPv4 address of an IPv4 peer on a dual-stack socket, which reports it as `::ffff:1.2.3.4`. */
+/**
+ * Converts an address such as `::ffff:1.2.3.4` to plain IPv4. Dual-stack sockets report their IPv4 peers in that form.
+ */
 export function plainHost(host: string): string {
   return /^::ffff:\d+\.\d+\.\d+\.\d+$/i.test(host) ? host.slice(7) : host;
 }
@@ -69,8 +71,8 @@ export function networkError(action: string, address: Address, cause: unknown): 
 }
 
 /**
- * Creates the error for an HTTP request that got no response. Runtimes hide the real reason in `cause`, or behind a
- * text with advice.
+ * Creates the error for an HTTP request that got no response. Runtimes put the real reason in `cause`, or wrap it in a
+ * message that also gives advice.
  */
 export function fetchError(thrown: unknown): Error {
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;

@@ -22,8 +22,8 @@ const failures: readonly (readonly [part: string, reason: string])[] = [
   ["ALERT_CERTIFICATE_EXPIRED", "the peer reports that the local certificate has expired"],
   ["ALERT_CERTIFICATE_UNKNOWN", "the peer rejected the local certificate"],
   ["ALERT_BAD_CERTIFICATE", "the peer rejected the local certificate"],
-  // BoringSSL reports this error when an OpenSSL client aborts a TLS 1.3 handshake, because it cannot read that
-  // client's unencrypted alert.
+  // BoringSSL reports this error when an OpenSSL client aborts a TLS 1.3 handshake. The client sends an unencrypted
+  // alert, which BoringSSL cannot read.
   ["BAD_PACKET_LENGTH", "the peer aborted the handshake; it may not trust the local certificate"],
   ["UNEXPECTED_EOF_WHILE_READING", "the peer disconnected during the handshake"],
   ["ALERT_HANDSHAKE_FAILURE", "the peer supports none of the offered TLS parameters"],

@@ -11,9 +11,10 @@ interface Calls {
 }
 
 /**
- * Tries to take the exclusive lock of an open file without waiting. Returns false if another process holds it. The lock
- * belongs to the open file, and is released when the descriptor is closed or the process exits. Returns null where such
- * locks are unavailable: on Windows, and for Node on macOS, which has no flock(1).
+ * Tries to take the exclusive lock of an open file without waiting. Returns false if another process holds the lock.
+ * The lock belongs to the open file, and is released when the descriptor is closed or the process exits. Returns null
+ * if such locks are unavailable. That is the case on Windows, and for Node on macOS, because macOS has no flock(1)
+ * command.
  */
 export function tryFlock(descriptor: number): boolean | null {
   if (process.platform === "win32") return null;
@@ -22,8 +23,8 @@ export function tryFlock(descriptor: number): boolean | null {
 }
 
 /**
- * Runs flock(1) from util-linux or busybox on an inherited descriptor. Both processes share the same open file, so this
- * process keeps the lock after the helper exits.
+ * Runs the flock(1) command from util-linux or busybox, which inherits the descriptor. Both processes share the same
+ * open file, so this process keeps the lock after the command exits.
  */
 function runFlock(descriptor: number): boolean | null {
   const { status, error } = spawnSync("flock", ["-xn", "3"], {

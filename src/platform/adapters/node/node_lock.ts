@@ -7,7 +7,7 @@ import { onDisk } from "../disk/disk_errors.ts";
 import { tryFlock } from "./flock.ts";
 import { HOLDER_BYTES, holderText, isAlive, lockedError } from "../disk/lock_holder.ts";
 
-/** Takes the exclusive lock of the directory `path`; fails with "locked" when another holds it. */
+/** Takes the exclusive lock of the directory `path`. Fails with "locked" if the lock is already held. */
 export function nodeLockDirectory(path: string): DirectoryLock {
   const { O_RDWR, O_CREAT } = fs.constants;
   const descriptor = onDisk("lock", path, () => fs.openSync(join(path, ".lock"), O_RDWR | O_CREAT, 0o644));
@@ -38,8 +38,8 @@ function claim(descriptor: number, path: string): void {
   try {
     fs.writeSync(descriptor, holderText(), 0, null, 0);
   } catch (error) {
-    // Ignores a failed write, as on a full disk, if flock(2) holds the lock. Without flock(2) the text is the lock, so
-    // the error is thrown.
+    // If flock(2) holds the lock, a failed write is ignored, for example on a full disk. Without flock(2), the text in
+    // the file is the only lock, so the error is thrown.
     if (isFlocked === null) throw error;
   }
 }

@@ -126,19 +126,19 @@ export function nodeProcess(): Process {
 }
 
 /**
- * Whether the process ignores SIGHUP, as it does under nohup(1). Call this before adding any SIGHUP listener, because a
- * listener replaces the inherited setting.
+ * Returns whether the process ignores SIGHUP, as it does under nohup(1). Call this before adding any SIGHUP listener,
+ * because a listener replaces the inherited signal setting.
  */
 function ignoresHangup(): boolean {
-  // Detects nohup from `$_`, which shells set to the program that they started. Node resets inherited signal settings,
-  // so those do not show it.
+  // Detects nohup through `$_`. A shell sets this variable to the program that it started. The signal settings cannot
+  // be used here, because Node resets the inherited ones.
   if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
   try {
     const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
     return (BigInt(`0x${mask}`) & 1n) === 1n;
   } catch {
-    // Only Linux reports ignored signals. On other systems, assumes nohup if no output is a terminal, because nohup
-    // redirects both.
+    // Only Linux reports ignored signals. On other systems, assumes nohup if neither standard output nor standard error
+    // is a terminal, because nohup redirects both.
     return !isatty(1) && !isatty(2);
   }
 }

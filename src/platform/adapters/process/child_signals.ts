@@ -9,8 +9,9 @@ interface Child {
 }
 
 /**
- * Sends `signal` to a child process. On Windows every signal kills, so SIGTERM is replaced by closing the child's
- * standard input, which also makes a Sluice child stop cleanly. Throws on Windows for signals that have no replacement.
+ * Sends `signal` to a child process. On Windows, every signal kills the process. So instead of sending SIGTERM, this
+ * closes the child's standard input, which makes a Sluice child stop cleanly. On Windows, throws for signals that have
+ * no such replacement.
  */
 export function signalChild(child: Child, signal: ChildSignal, system: string = process.platform): void {
   if (system !== "win32" || signal === "SIGKILL") child.kill(signal);

@@ -22,8 +22,9 @@ const MADV_DONTNEED = 4;
 const SIGNATURES = { madvise: { args: ["u64", "u64", "i32"], returns: "i32" } };
 
 /**
- * Finds the read-only or executable mappings of the file at `path` that have no modified pages, in the given
- * /proc/PID/smaps text. Releasing a modified page would lose the change, such as one made by the dynamic linker.
+ * Searches the given /proc/PID/smaps text for read-only or executable mappings of the file at `path`. Returns only the
+ * mappings without modified pages. The dynamic linker, for example, modifies pages, and releasing such a page would
+ * lose the change.
  */
 export function unchangedMappings(smaps: string, path: string): Range[] {
   const ranges: Range[] = [];

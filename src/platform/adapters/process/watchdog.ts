@@ -1,6 +1,6 @@
 /**
- * Ends this process when its code hangs, when it uses too much memory, or when its parent process has ended. A separate
- * thread detects this while the code runs.
+ * Ends this process if its code hangs, if it uses too much memory, or if its parent process has ended. The checks run
+ * in a separate thread, so they work while the main thread is busy.
  */
 
 import * as fs from "node:fs";
@@ -30,13 +30,13 @@ const GRACE_MS = 3_000;
 /** The nice value of the watched process. It gives a lower scheduling priority than the parent process has. */
 const PRIORITY = 5;
 
-/** How long the event loop may be blocked without using the CPU, in milliseconds. */
+/** How long the event loop may stay blocked while it uses no CPU time, in milliseconds. */
 const MAX_SILENCE_MS = 300_000;
 
 /**
- * The source code of the watchdog thread. Its busy limit counts CPU time, because code takes longer on a loaded
- * machine. It measures the time without a heartbeat by counting checks, not by the clock, because the machine may
- * sleep.
+ * The source code of the watchdog thread. The limit for busy code counts CPU time, because code takes longer on a
+ * loaded machine. The time without a heartbeat is measured by counting checks. The clock is not used for that, because
+ * the machine may sleep.
  */
 const WATCH = `
 const fs = require("node:fs");
@@ -91,8 +91,8 @@ else require("node:worker_threads").parentPort.postMessage("watching");
 
 /**
  * Starts the watchdog. Before the watchdog ends the process, it prints a line on standard error: `mark`, then
- * `{"failure": "..."}`. It calls `stop` when standard input ends. A signal is not used for stopping, because on Windows
- * it would kill the process.
+ * `{"failure": "..."}`. The function `stop` is called when standard input ends. A signal is not used for stopping,
+ * because on Windows a signal would kill the process.
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
   watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", () => {
@@ -102,11 +102,11 @@ export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => 
   }).unref();
 }
 
-/** The state of a job-running process that {@link watchJobs} watches. */
+/** The state of a process that runs jobs and is watched by {@link watchJobs}. */
 export interface WatchedJobs {
   /**
-   * A shared number in which the caller records its current position. When a limit is hit, the watchdog prints it as
-   * `place`. For the memory limit, it also prints `limit: "memory"`.
+   * A number in shared memory, in which the caller records its current position. When a limit is exceeded, the watchdog
+   * prints this number as `place`. For the memory limit, the watchdog also prints `limit: "memory"`.
    */
   readonly place: Int32Array;
   /** The memory of the process before its first job. */
@@ -115,8 +115,8 @@ export interface WatchedJobs {
 }
 
 /**
- * Starts a watchdog like {@link watchThisProcess}, but leaves standard input to the process. The process's memory may
- * grow by `allowedBytes`. Resolves once the watchdog runs.
+ * Starts a watchdog like {@link watchThisProcess}, but does not read standard input, so the process can use it. The
+ * process's memory may grow by `allowedBytes`. Resolves once the watchdog runs.
  */
 export async function watchJobs(
   { maxBusyMs, allowedBytes }: { readonly maxBusyMs: number; readonly allowedBytes: number },

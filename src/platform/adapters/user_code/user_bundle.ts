@@ -1,7 +1,7 @@
 /**
- * Bundles a user's file and its imports into one JavaScript module. Imports resolve as in an editor: packages by `main`
- * or `exports`, files without an extension, and the `paths` of tsconfig.json. Bun has a bundler; Deno and Node use
- * Rolldown.
+ * Bundles a user's file and its imports into one JavaScript module. Imports resolve as in an editor. Packages are found
+ * through `main` or `exports`, file extensions may be omitted, and the `paths` of tsconfig.json apply. Bun has its own
+ * bundler; Deno and Node use Rolldown.
  */
 
 import { readFileSync } from "node:fs";
@@ -17,8 +17,8 @@ export interface BundleOptions {
   /** The name of a module that Sluice provides. */
   readonly provided: string;
   /**
-   * The source text of the provided module. If null, the module stays an import, and the bundle is meant for other
-   * machines.
+   * The source text of the provided module. It is null if the bundle is meant for other machines. The bundle then keeps
+   * its import of that module.
    */
   readonly providedText: string | null;
   /** The source texts of virtual modules, keyed by absolute path. */
@@ -112,8 +112,8 @@ async function bundleByBun(bun: BunBundler, path: string, options: BundleOptions
 }
 
 /**
- * The key of a global function that loads Rolldown. The npm package and Deno's executable set it, because each knows
- * where its copy of Rolldown is.
+ * The key of a global function that loads Rolldown. The npm package and Deno's executable each define this function,
+ * because only they know where their copy of Rolldown is.
  */
 const loader = Symbol.for("sluice.loadBundler");
 

@@ -1,6 +1,6 @@
 /**
- * Imports a user's file into the running process. The file is bundled on every runtime, for two reasons: compiled
- * executables cannot resolve packages, and the program then runs as it does when deployed.
+ * Imports a user's file into the running process. On every runtime, the file is bundled first, for two reasons.
+ * Compiled executables cannot resolve packages. Also, a bundled program behaves the same as when it is deployed.
  */
 
 import { Buffer } from "node:buffer";
@@ -13,7 +13,7 @@ import { type BundleOptions, bundleUserCode, type UserBundle } from "./user_bund
 import { exportModules, linked, LINKER, type Linker, sharedText } from "./user_imports.ts";
 import { isInstalled, metaOf, runtimeName } from "./user_modules.ts";
 
-/** A module that Sluice provides, and that its users' files import by name. */
+/** A module that Sluice provides. Users' files import it by name. */
 export interface ProvidedModule {
   readonly name: string;
   readonly exports: object;
@@ -32,7 +32,10 @@ const FRAME = new RegExp(
 const imported: { readonly bundle: UserBundle; readonly headLine: number }[] = [];
 let usedLines = 0;
 
-/** Bundles the file at an absolute path; the returned function runs it. Throws `UsageError` when it cannot be bundled. */
+/**
+ * Bundles the file at an absolute path, and returns a function that runs the bundle. Throws `UsageError` if the file
+ * cannot be bundled.
+ */
 export async function compileUserCode(
   path: string,
   provided: ProvidedModule,

@@ -1,6 +1,6 @@
 /**
- * Imports whose names are computed at run time. A bundler cannot follow them, so each gets its own bundle when it runs.
- * That bundle shares the user's modules that have already run.
+ * Handles imports whose names are computed at run time. A bundler cannot follow such an import, so the imported module
+ * gets its own bundle when the import runs. The new bundle reuses the user's modules that are already loaded.
  */
 
 import { resolve } from "node:path";
@@ -40,7 +40,7 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
   const sourceLines: string[][] = [];
   const linkedLine = (line: string, index: number, lines: readonly string[]) =>
     line.replace(COMPUTED, (found, column: number) => {
-      // Skips a match that has no source map entry of its own, because it is inside a string or a comment.
+      // Skips a match that has no source map entry of its own. Such a match is inside a string or a comment.
       const [, source, sourceLine = 0, sourceColumn] = decodedMappings(trace)[index]?.find(([start]) =>
         start === column
       ) ?? [];
@@ -72,8 +72,9 @@ export function exportModules({ modules }: Linker): Record<string, string> {
 }
 
 /**
- * Transforms a module's source so that it is shared between bundles. A new module gets a last line that registers it. A
- * module that is already in `modules` is replaced by a re-export of the loaded one.
+ * Transforms a module's source, so that bundles can share the module. A new module gets an extra last line, which
+ * registers the module. If the module is already in `modules`, its source is replaced by a re-export of the loaded
+ * module.
  */
 export function sharedText(path: string, text: string, modules: Linker["modules"]): string {
   if (isInstalled(path)) return text;

@@ -64,15 +64,19 @@ export function hasCommonJsExports(text: string): boolean {
 }
 
 /**
- * Marks a user's file that has `import` statements as an ES module. Otherwise, with `"type": "commonjs"` (which `npm
- * init` writes), Rolldown treats a file without exports as CommonJS, and its top-level `await` is not awaited.
+ * Marks a user's file as an ES module if the file has `import` statements. This is needed with `"type": "commonjs"`,
+ * which `npm init` writes. Rolldown would then treat a file without exports as CommonJS, and would not wait for the
+ * file's top-level `await`.
  */
 export function withModuleMark(text: string, path: string): string {
   const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);
   return hasImports && !isInstalled(path) && !hasCommonJsExports(text) ? `${text}\n;export {};` : text;
 }
 
-/** True for a native addon, and for the files of a package that builds one. Such code looks for files at run time. */
+/**
+ * Returns true for a native addon, and for the files of a package that builds a native addon. Such code looks for files
+ * at run time.
+ */
 function isNative(path: string): boolean {
   if (path.endsWith(".node")) return true;
   const folder = /^.*[/\\]node_modules[/\\](@[^/\\]+[/\\])?[^/\\]+/.exec(path)?.[0];

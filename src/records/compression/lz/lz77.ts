@@ -91,7 +91,10 @@ function outputAt(inputBytes: number): number {
   return INPUT_AT + inputBytes + SLACK_BYTES;
 }
 
-/** Compresses `source` from `from` to `to`, at most 64 KiB. Returns a view that is valid until the next call. */
+/**
+ * Compresses a range of `source`, of at most 64 KiB. The range starts at `from` and ends at `to`. The returned view is
+ * valid until the next call.
+ */
 function compressBlock(codec: "lz4" | "snappy", source: Uint8Array, from: number, to: number): Uint8Array {
   const length = to - from;
   const out = outputAt(length);
@@ -105,25 +108,25 @@ function compressBlock(codec: "lz4" | "snappy", source: Uint8Array, from: number
 }
 
 /**
- * Compresses the range `from` to `to` of `source` (at most 64 KiB) into one LZ4 block. The returned view is valid until
- * the next call.
+ * Compresses the range [`from`, `to`) of `source` into one LZ4 block. The range is at most 64 KiB. The returned view is
+ * valid until the next call.
  */
 export function lz4CompressBlock(source: Uint8Array, from: number, to: number): Uint8Array {
   return compressBlock("lz4", source, from, to);
 }
 
 /**
- * Compresses the range `from` to `to` of `source` (at most 64 KiB) into snappy elements. The returned view is valid
- * until the next call.
+ * Compresses the range [`from`, `to`) of `source` into snappy elements. The range is at most 64 KiB. The returned view
+ * is valid until the next call.
  */
 export function snappyCompressBlock(source: Uint8Array, from: number, to: number): Uint8Array {
   return compressBlock("snappy", source, from, to);
 }
 
 /**
- * Decompresses the LZ4 block in the range `from` to `to` of `source`. The returned view is valid until the next call.
- * Matches may refer to `history`, the preceding output. Throws DecompressError if the block is malformed or its output
- * exceeds `maxBytes`.
+ * Decompresses the LZ4 block in the range [`from`, `to`) of `source`. The returned view is valid until the next call.
+ * The block's back-references may point into `history`, which is the preceding output. Throws DecompressError if the
+ * block is malformed or its output exceeds `maxBytes`.
  */
 export function lz4DecompressBlock(
   source: Uint8Array,
@@ -145,8 +148,8 @@ export function lz4DecompressBlock(
 }
 
 /**
- * Decompresses the snappy elements in the range `from` to `to` of `source` into `target`, in steps of about a
- * millisecond. Throws DecompressError unless the output fills `target` exactly.
+ * Decompresses snappy elements into `target`, in steps of about a millisecond. The elements are in the range [`from`,
+ * `to`) of `source`. Throws DecompressError unless the output fills `target` exactly.
  */
 export function* snappyElementSteps(
   source: Uint8Array,

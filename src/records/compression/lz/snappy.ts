@@ -1,7 +1,7 @@
 /**
- * Snappy in the two forms found in record batches. Raw snappy (librdkafka, franz-go) is the output's length as a
- * varint, followed by elements. The stream format of the xerial Java library (Java clients) is a header, followed by
- * chunks of an int32 length and raw snappy.
+ * Snappy in the two forms that occur in record batches. librdkafka and franz-go write raw snappy: the uncompressed
+ * length as a varint, followed by elements. Java clients write the stream format of the xerial library: a header,
+ * followed by chunks. Each chunk is an int32 length, followed by raw snappy.
  */
 
 import { finish } from "../../../core/work/steps.ts";

@@ -20,7 +20,7 @@ function round(lane: number, word: number): number {
 /** The number of bytes hashed per step. */
 const STEP_BYTES = 1024 * 1024;
 
-/** The hash (seed 0) of `bytes` from `from` to `to`, as an unsigned 32-bit number. */
+/** Returns the hash of the range [`from`, `to`) of `bytes`, as an unsigned 32-bit number. The seed is 0. */
 export function xxh32(bytes: Uint8Array, from = 0, to: number = bytes.length): number {
   return finish(xxh32Steps(bytes, from, to));
 }

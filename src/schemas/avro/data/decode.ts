@@ -1,6 +1,6 @@
 /**
  * Converts Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). The avsc library is not used: it
- * rejects longs beyond 2^53, and writing JSON directly is faster than building values first (scripts/bench/schemas.ts).
+ * rejects longs beyond 2^53. Also, writing JSON directly is faster than building values (scripts/bench/schemas.ts).
  */
 
 import type { ByteReader } from "../../../core/bytes/byte_reader.ts";
@@ -93,7 +93,7 @@ function integerCopier(type: PrimitiveType): Copy {
   };
 }
 
-/** Returns the decoder for bytes or fixed. Plain bytes become one character each, as in Avro's JSON encoding. */
+/** Returns the decoder for a `bytes` or `fixed` type. A plain byte becomes one character, as in Avro's JSON. */
 function bytesCopier(type: PrimitiveType | FixedType): Copy {
   const readable = readableBytes(type);
   return (reader, output) => {
@@ -110,8 +110,8 @@ function copyString(reader: ByteReader, output: JsonOutput): number {
 }
 
 /**
- * Returns the decoder for an array or map, which Avro encodes in blocks. A negative item count is followed by the
- * block's size in bytes, which this decoder ignores.
+ * Returns the decoder for an array or map, which Avro encodes in blocks. If a block's item count is negative, the
+ * block's size in bytes follows. This decoder ignores that size.
  */
 function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
   return (reader, output) => {

@@ -23,12 +23,12 @@ const DAY_MS = 86_400_000;
 /** The maximum number of digits of a decimal. A huge decimal would take minutes to print. */
 const MAX_DIGITS = 1000;
 
-/** Returns the converter for an int or long with a date or time logical type; null for a plain number. */
+/** Returns the converter for an `int` or `long` that holds a date or time. Returns null for a plain number. */
 export function readableNumber(type: PrimitiveType): Readable<Long> | null {
   return NUMBERS.get(`${type.kind} ${type.attributes.get("logicalType")}`) ?? null;
 }
 
-/** Returns the converter for a bytes or fixed type with the logical type uuid or decimal; null for plain bytes. */
+/** Returns the converter for a `bytes` or `fixed` type that holds a uuid or decimal; null for plain bytes. */
 export function readableBytes(type: PrimitiveType | FixedType): Readable<Uint8Array> | null {
   const name = type.attributes.get("logicalType");
   const size = type.kind === "fixed" ? type.size : null;

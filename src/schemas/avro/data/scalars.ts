@@ -61,8 +61,8 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
 }
 
 /**
- * Detects an ambiguous string for a decimal: it can be read as digits or, as in Avro's JSON encoding, as one byte per
- * character. Returns both values, or null if the string is not ambiguous.
+ * Detects an ambiguous string for a decimal. A string can be read as digits, or as one byte per character (Avro's JSON
+ * encoding). Returns both values for an ambiguous string, and null for any other.
  */
 export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;

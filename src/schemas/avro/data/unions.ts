@@ -1,6 +1,6 @@
 /**
- * Unions in JSON. Avro's own JSON names the branch of each value except null, as in `{"string":"x"}`, but people omit
- * the name. Both forms are accepted as input. The output omits the name if the value alone identifies the branch.
+ * Unions in JSON. Avro's JSON encoding wraps each non-null value in its branch name, as in `{"string":"x"}`. People
+ * often omit the name, so the input may have either form. The output omits the name if the value identifies the branch.
  */
 
 import { isFields } from "../../../core/text/exact_json.ts";
@@ -26,7 +26,7 @@ export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
   return union.branches.flatMap((branch, index) => mayBe(branch, value) ? [{ index, value }] : []);
 }
 
-/** Guesses the branch of a value that matches none, so that the error message can name the invalid field. */
+/** Guesses the intended branch of a value that matches no branch, so that the error can name the invalid field. */
 export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
   if (!isFields(value)) return undefined;
   const names = Object.keys(value);
@@ -39,13 +39,13 @@ export function closestChoice(union: UnionType, value: unknown): Choice | undefi
   return most < 0 ? undefined : { index: known.indexOf(most), value };
 }
 
-/** Whether a value of the branch at `index` is read back as that branch even without the branch name. */
+/** Whether `value` can be written without its branch name, and still be read back as the branch at `index`. */
 export function isPlain(union: UnionType, index: number, value: unknown): boolean {
   const [first, second] = choicesOf(union, value);
   return first !== undefined && second === undefined && first.index === index && first.value === value;
 }
 
-/** Whether {@link isPlain} holds for all values of a branch; false where that depends on the value. */
+/** Whether {@link isPlain} is true for every value of a branch. False if the answer depends on the value. */
 export function isAlwaysPlain(union: UnionType, index: number): boolean {
   const branch = union.branches[index]!;
   if (branch.kind === "map") return false;

@@ -31,7 +31,7 @@ interface Parts {
   /** The schema for all items of a list. It is `true` (allows anything) for a tuple. */
   readonly items: Subschema;
   readonly tuple: Members;
-  /** The schema of the items after a tuple. */
+  /** The schema for the items that follow the leading items of a tuple. */
   readonly additionalItems: Subschema;
 }
 

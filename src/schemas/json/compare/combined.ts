@@ -43,8 +43,8 @@ function isSameOrWider(writer: Combined, reader: Combined): boolean {
 }
 
 /**
- * Counts how many subschemas in `before` can each be paired with a different compatible subschema in `after`. Uses
- * Kuhn's algorithm for a maximum matching.
+ * Pairs the subschemas in `before` with compatible subschemas in `after`, using each only once. Returns the maximum
+ * number of pairs, found with Kuhn's algorithm.
  */
 function pairUp(
   before: readonly Subschema[],

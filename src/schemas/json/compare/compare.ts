@@ -31,7 +31,7 @@ class Comparison {
   readonly #reader: Shapes;
   /** The comparison in the opposite direction, for `not`. */
   #opposite: Comparison | null;
-  /** Caches the findings for each pair. A pair that is still being compared has none, which ends recursion. */
+  /** Caches the findings for each pair. A pair in progress has no findings yet, which stops endless recursion. */
   #known = new Pairs<Findings>();
   readonly #later = new Pairs<Later>();
   readonly #putOff: Later[] = [];
@@ -102,8 +102,8 @@ class Comparison {
     }
     if (writer.kind === "enum" && reader.kind === "enum") return compareValues(writer, reader);
     if (writer.kind === "not" && reader.kind === "not") {
-      // Compares the negated schemas in the opposite direction, because the reader's `not` must not reject more values
-      // than the writer's.
+      // Compares the negated schemas in the opposite direction. The reader's `not` must not reject more values than the
+      // writer's `not` does.
       this.#opposite ??= new Comparison(this.#reader, this.#writer, this);
       const isSame = this.#opposite.compare(reader.schema, writer.schema).length === 0;
       return isSame ? NOTHING : finding("NOT_TYPE_EXTENDED", "not");

@@ -13,7 +13,7 @@ export type Findings = readonly Finding[];
 
 export const NOTHING: Findings = [];
 
-/** The incompatibilities that keep a reader from reading data of `writer`; empty when there are none. */
+/** Returns the reasons why `reader` cannot read data of `writer`. The list is empty if they are compatible. */
 export type Compare = (writer: Subschema, reader: Subschema) => Findings;
 
 export function finding(rule: string, path = ""): Findings {

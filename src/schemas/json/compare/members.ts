@@ -1,7 +1,7 @@
 /**
- * Compares the properties of objects and the items of arrays. A schema lists some members by name or index, and has a
- * fallback schema for all others. So every member has a schema for both reader and writer. The rule that applies
- * depends on which of the two lists the member.
+ * Compares the members of two schemas: object properties or array items. A schema lists some members by name or index,
+ * and has a fallback schema for all others. So both the reader and the writer have a schema for every member. The rule
+ * for a member depends on whether the reader, the writer or both list it.
  */
 
 import type { Subschema } from "../unify.ts";
@@ -27,8 +27,7 @@ export function compareMembers(
     const isKept = writer.named.has(name) && reader.named.has(name);
     if (isKept || found.length === 0) return below(name, found);
     const isAdded = reader.named.has(name);
-    // The side that does not name this member has a fallback for it: allow anything, allow nothing, or a certain
-    // schema.
+    // The schema that does not list this member uses its fallback, which allows anything, nothing, or a certain schema.
     const inItsPlace = isAdded ? before : after;
     if (typeof inItsPlace === "boolean") {
       return finding(`${noun}_${isAdded ? "ADDED_TO_OPEN" : "REMOVED_FROM_CLOSED"}_CONTENT_MODEL`, name);

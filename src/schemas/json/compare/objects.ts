@@ -48,7 +48,7 @@ function propertiesOf(schema: Fields): Properties {
   };
 }
 
-/** Reports properties that a reader requires and the writer could leave out. */
+/** Reports properties that the reader requires but the writer may omit. */
 function compareNeed(name: string, writer: Properties, reader: Properties): Findings {
   const schema = reader.named.get(name);
   // A required property with a default is compatible, because the reader uses the default if the property is missing.

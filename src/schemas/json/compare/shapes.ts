@@ -1,6 +1,6 @@
 /**
- * Splits a schema into parts with one kind of constraint each, so that the parts can be compared separately. A schema
- * with several kinds of constraint becomes an `allOf`, and a list of types becomes an `anyOf`.
+ * Splits a schema into parts that can be compared separately. Each part has only one kind of constraint. A schema with
+ * several kinds of constraint becomes an `allOf`, and a list of types becomes an `anyOf`.
  */
 
 import { type Group, KEYWORDS, TYPES } from "../keywords.ts";

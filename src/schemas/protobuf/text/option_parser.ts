@@ -1,4 +1,4 @@
-/** Parses options. Each value stays canonical text in `identifierValue` until `options.ts` interprets it. */
+/** Parses options. Each value is kept as canonical text in `identifierValue`. `options.ts` interprets it later. */
 
 import { create, createRegistry, type Message } from "@bufbuild/protobuf";
 import { file_google_protobuf_descriptor } from "@bufbuild/protobuf/wkt";
@@ -45,7 +45,7 @@ export function parseOptions(tokens: Tokens): WrittenOption[] {
   return options;
 }
 
-/** Replaces the options of an element. The mark of a map entry is kept. */
+/** Replaces the options of an element, but keeps its `mapEntry` flag. */
 export function setOptions(
   element: Message & { options?: Message | undefined },
   uninterpretedOption: readonly WrittenOption[],

@@ -1,6 +1,6 @@
 /**
- * Converts options between text and descriptors. A schema's text has names and values; in a descriptor options are
- * fields of a message, and custom options are extensions of it.
+ * Converts options between text and descriptors. In a schema's text, an option is a name and a value. In a descriptor,
+ * it is a field of an options message. A custom option is an extension of that message.
  */
 
 import { clone, type Message, type Registry } from "@bufbuild/protobuf";
@@ -28,7 +28,7 @@ interface Holder {
   readonly of: Message & { options?: Options | undefined } & Partial<Pick<DescriptorProto, "extension">>;
 }
 
-/** Sets the descriptor fields for a schema's textual options, and keeps their text. Skips undeclared options. */
+/** Stores a schema's textual options in descriptor fields, and also keeps the text. Skips undeclared options. */
 export function interpretOptions(file: FileDescriptorProto, registry: Registry): void {
   for (const { scope, of: { options } } of holdersIn(file)) {
     if (options === undefined) continue;
@@ -63,7 +63,7 @@ function textOf(
   return `${parts.join(" { ")}: ${identifierValue}${" }".repeat(parts.length - 1)}`;
 }
 
-/** Returns a copy of a schema with its options in interpreted form only, as other programs expect in a descriptor. */
+/** Returns a copy of a schema without the text form of its options. Other programs expect descriptors like this. */
 export function withMeaning(file: FileDescriptorProto, declared: Registry): FileDescriptorProto {
   const copy = clone(FileDescriptorProtoSchema, file);
   for (const { of } of holdersIn(copy)) setOptions(of, of.options?.uninterpretedOption ?? []);

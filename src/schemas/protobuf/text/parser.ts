@@ -242,7 +242,7 @@ class Parser {
   }
 }
 
-/** Puts each `optional` proto3 field into its own oneof, after all other oneofs, as descriptors do. */
+/** Gives each `optional` proto3 field its own oneof, as in descriptors. These oneofs follow all other oneofs. */
 function addPresence(message: DescriptorProto): void {
   const taken = new Set([...message.field, ...message.oneofDecl].map(({ name }) => name));
   for (const field of message.field) {

@@ -131,7 +131,7 @@ type Inline = ReadonlyMap<string, DescriptorProto>;
 
 /**
  * Finds the messages to print as part of their field: groups and map entries. A map entry that precedes an ordinary
- * message is excluded. It must keep its position, because clients count map entries when they index nested messages.
+ * message is printed separately. Moving it would change the message indexes, because clients also count map entries.
  */
 function inlineMessages(
   messages: readonly DescriptorProto[],

@@ -27,16 +27,16 @@ export interface KeySource {
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly refreshMs: number;
   /**
-   * The back-off after the first failed fetch. It doubles up to `maxBackoffMs`, which is also the minimum wait after a
-   * successful fetch.
+   * The back-off after the first failed fetch. It doubles with each failure, up to `maxBackoffMs`. After a successful
+   * fetch, the next fetch waits for at least `maxBackoffMs`.
    */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
 }
 
 /**
- * The accepted signature algorithms. All are asymmetric, because with a symmetric algorithm the public key would be
- * enough to forge a token.
+ * The accepted signature algorithms. All are asymmetric. If a symmetric algorithm were accepted, anyone could forge a
+ * token by signing it with the public key.
  */
 const ALGORITHMS = [
   ...["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"],

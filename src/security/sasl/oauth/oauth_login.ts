@@ -132,7 +132,7 @@ function tokenIn(answer: string): unknown {
   }
 }
 
-/** When a token expires, in Unix milliseconds; 0 if the token has no expiry time. */
+/** Returns the expiry time of a token, in Unix milliseconds. Returns 0 if the token has no expiry time. */
 function endOf(token: string): number {
   try {
     const claims = token.split(".")[1]!.replaceAll("-", "+").replaceAll("_", "/");

@@ -62,7 +62,8 @@ export function saltPassword(
 }
 
 /**
- * A synchronous version of {@link saltPassword}, for cluster start-up, when blocking the thread delays no other work.
+ * A synchronous version of {@link saltPassword}. It is meant for cluster start-up, because no other work is waiting for
+ * the thread then.
  */
 export function saltPasswordNow(
   { hash, keyBytes }: ScramMechanism,

@@ -17,9 +17,12 @@ import { type ClientFirst, parseClientFinal, parseClientFirst, toBase64 } from "
 export interface ScramAccount {
   readonly principal: Principal;
   readonly credential: ScramCredential;
-  /** When the credential expires, in Unix milliseconds; null if it never expires. */
+  /** The expiry time of the credential, in Unix milliseconds. Null if it never expires. */
   readonly expiresAtMs: number | null;
-  /** True for a dummy account that stands in for an unknown user. Only the {@link peer} password can then log in. */
+  /**
+   * True for a dummy account that stands in for an unknown user. A login to it succeeds only with the password of
+   * {@link peer}.
+   */
   readonly isMadeUp: boolean;
   /** The credential of a second accepted password. It has the same salt and iteration count as `credential`. */
   readonly peer?: ScramCredential;
@@ -42,7 +45,10 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 interface Challenge {
   readonly account: ScramAccount;
   readonly nonce: string;
-  /** The first messages of the client and the server, joined as they appear in the text that the proof signs. */
+  /**
+   * The client's first message and the server's first message, joined together. The client's proof signs them in this
+   * form.
+   */
   readonly said: string;
 }
 

@@ -25,7 +25,7 @@ interface WindowAggregate<K, A> {
   readonly make: (state: WindowState) => MakeStep;
 }
 
-/** How long after its end a window may still change. */
+/** Returns how long a window may still change after it has ended. */
 function closesAfter(windows: Windows): number {
   return windows.kind === "session" ? windows.gapMs + windows.graceMs : windows.graceMs;
 }
@@ -95,9 +95,9 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
 }
 
 /**
- * The records of a stream, grouped by key and window. Aggregates skip records without a key, and late records whose
- * window ended more than its `grace` ago. Sliding windows also skip records without a value. Results stay in a store
- * with a changelog until the grace period of their window is over.
+ * The records of a stream, grouped by key and window. Aggregates skip records without a key. They also skip a late
+ * record if the `grace` period of its window is over. Sliding windows also skip records without a value. Results stay
+ * in a store with a changelog until the grace period of their window is over.
  */
 export class WindowedStream<K, V> {
   readonly #made: StreamParts;
@@ -113,7 +113,7 @@ export class WindowedStream<K, V> {
     return this.#aggregate("count", { initial: () => 0, add: (count: number) => count + 1 }, options);
   }
 
-  /** Combines all values, starting with `initial`, or with the first value when that is left out. */
+  /** Combines all values. Starts with `initial`, or with the first value if `initial` is omitted. */
   reduce(
     reducer: (all: V, value: V, key: K) => V,
     initial?: undefined,
@@ -166,10 +166,11 @@ export class WindowedStream<K, V> {
 }
 
 /**
- * The records of a stream, grouped by key and session. A record that connects two sessions merges them and replaces
- * their results, so aggregates need a merge function. Aggregates skip records without a key. They also skip a late
- * record if its session ended more than the gap plus `grace` ago. Results stay in a store with a changelog for that
- * same period.
+ * The records of a stream, grouped by key and session. If a record connects two sessions, the sessions are merged and
+ * their results are replaced. So aggregates need a merge function.
+ *
+ * Aggregates skip records without a key. They also skip a late record if its session has closed. A session closes when
+ * the gap plus `grace` has passed since its end. Until then, its result stays in a store with a changelog.
  */
 export class SessionWindowedStream<K, V> {
   readonly #made: StreamParts;

@@ -8,12 +8,12 @@ import { checked } from "../options.ts";
 export type Duration = number | string;
 
 export interface WindowOptions {
-  /** How long after its end a window accepts late records; 0 when left out. */
+  /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits every update (the default) or only its final value. With "onClose", the final value is lost
-   * if time jumps by more than the window size plus its grace, as in Kafka Streams. `suppress(untilWindowCloses())`
-   * does not have this problem.
+   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" loses the
+   * final value if time jumps by more than the window size plus the grace period. `suppress(untilWindowCloses())` does
+   * not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }

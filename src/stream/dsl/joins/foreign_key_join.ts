@@ -16,8 +16,8 @@ import type { AnyOptions, TableParts } from "../parts.ts";
 import { tableOf } from "./table_of.ts";
 
 /**
- * Joins each row of `left` with the row of `right` that its foreign key refers to. Subscriptions go to the partition of
- * the foreign key, and responses return to the partition of the left row.
+ * Joins each row of `left` with the row of `right` that its foreign key refers to. The left row sends a subscription to
+ * the partition of the foreign key. The response returns to the partition of the left row.
  */
 export function joinByForeignKey(
   left: TableParts,

@@ -29,8 +29,8 @@ interface Stored {
 }
 
 /**
- * Creates the state store of an operator. Its name is the `store` option, or by default is derived from the stream's
- * label and the operator's `kind`.
+ * Creates the state store of an operator. The `store` option sets the store's name. The default name is derived from
+ * the stream's label and the operator's `kind`.
  */
 export function storeFor(
   made: Pick<Parts, "program" | "label" | "keySerde" | "valueSerde">,
@@ -50,7 +50,7 @@ export function storeFor(
 interface KeyedAggregate {
   readonly kind: string;
   readonly options: AnyOptions;
-  /** Whether the results have the type of the aggregated values, and so use the same serde. */
+  /** Whether the results have the same type as the input values. If so, they use the same serde. */
   readonly isOfValues: boolean;
   readonly code: object;
   readonly make: (state: TableState) => MakeStep;
@@ -79,15 +79,15 @@ export interface TableOptions extends AnyOptions {
   readonly kind: string;
   /** Whether the table always has a store. If false, it has one only when an operator looks up rows. */
   readonly isKept: boolean;
-  /** The source topic, if its records are byte for byte the rows of this table. */
+  /** The source topic. Set only if its records have exactly the same bytes as the rows of this table. */
   readonly source?: TopicName;
 }
 
 /** Builds a table that holds the last value of each key of a stream. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
-  // Reserves the store's name even if no store is needed. Otherwise the numbering of other stores' names would depend
-  // on whether this table is looked up.
+  // Reserves the store's name even if no store is needed. Otherwise, adding a look-up of this table would change the
+  // numbers in the names of other stores.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;

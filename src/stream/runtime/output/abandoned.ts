@@ -1,6 +1,6 @@
 /**
- * Aborts the transactions of instances that have died. Other instances need their offsets and changelogs, and would
- * otherwise wait until the transaction timeout.
+ * Aborts the transactions of dead instances. Other instances need the offsets and changelogs that these transactions
+ * block. Without the abort, they would wait until the transaction timeout.
  */
 
 import { abortTransaction, listTransactions } from "../../../client/admin/transactions.ts";
@@ -26,7 +26,7 @@ export interface Generation {
   /** The transactional ids of the generation's members. */
   readonly living: ReadonlySet<string>;
   /**
-   * Returns false once the group has moved to a newer generation. The newer generation's leader then takes over
+   * Returns false once the group has moved to a newer generation. The leader of that generation is then responsible for
    * aborting abandoned transactions.
    */
   readonly isCurrent: () => boolean;

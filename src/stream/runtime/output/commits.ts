@@ -57,8 +57,9 @@ export class Commits {
     const advanced = running.filter((one) => one.hasAdvanced);
     if (advanced.length > 0 || outbox.isUsed) {
       outbox.isUsed = false;
-      // If timers sent records but no task has advanced, commits the unchanged offsets of all tasks. Only an offset
-      // commit makes the coordinator check group membership, which fences an instance that was removed from the group.
+      // If timers sent records but no task has advanced, commits the unchanged offsets of all tasks. The commit is
+      // needed to fence an instance that was removed from the group. The coordinator checks group membership only when
+      // offsets are committed.
       const committing = advanced.length > 0 ? advanced : running;
       await writer.commit(committing.flatMap((one) => one.offsets()));
       for (const one of committing) one.onCommitted();

@@ -33,8 +33,8 @@ const refusals: readonly number[] = [
 ];
 
 /**
- * If `error` is a broker's rejection of a batch, returns a `StuckError` that names the uncommitted source `records`.
- * Returns other errors unchanged.
+ * If `error` says that a broker rejected a batch, returns a `StuckError`. Its message names `records`, the source
+ * records that are not committed yet. Returns other errors unchanged.
  */
 export function withRecords(error: unknown, records: readonly string[]): unknown {
   if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
@@ -45,9 +45,9 @@ export function withRecords(error: unknown, records: readonly string[]): unknown
 const MAX_TEXT_LENGTH = 8_192;
 
 /**
- * Builds a dead-letter record: the original record plus the error headers that Kafka Streams uses (KIP-1034). While
- * `fits` returns false, it drops the stack trace, then the value, then the key and the original headers. The header
- * `omitted` names the dropped record parts.
+ * Builds a dead-letter record: the original record plus the error headers that Kafka Streams uses (KIP-1034). Parts are
+ * dropped until `fits` returns true: first the stack trace, then the value, then the key and the original headers. The
+ * header `omitted` names the dropped record parts.
  */
 export function deadLetter(
   { topic, record, error }: Failure,

@@ -1,4 +1,4 @@
-/** Sends the records of tasks in their order, also when the producer has to wait. */
+/** Sends the records of tasks in order. The order is kept even when the producer has to wait. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { partitionOfKey } from "../../../client/partitioner.ts";
@@ -26,8 +26,8 @@ export class Outbox {
   }
 
   /**
-   * Sends a record. The caller may reuse its bytes after the call. Errors of the record's partitioner are thrown from
-   * this call where possible.
+   * Sends a record. The caller may reuse the record's bytes after the call. If the record's partitioner fails, this
+   * call throws the error where possible.
    */
   send(topic: string, given: SinkRecord): void {
     const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;

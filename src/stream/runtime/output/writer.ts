@@ -1,4 +1,7 @@
-/** Stores the output of tasks and their offsets: in one transaction (exactly once), or one after the other. */
+/**
+ * Writes the output of tasks and commits their offsets. With exactly-once, both happen in one transaction. Otherwise,
+ * the output is written first.
+ */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
@@ -76,8 +79,8 @@ export async function exactlyOnceWriter(
     send: (topic, record) => producer.send(topic, record),
     async commit(offsets) {
       const { memberId, generationId } = consumer;
-      // Fails here if this instance has no generation. The coordinator would accept a commit that names no member,
-      // without checking membership.
+      // Fails here if this instance has no group generation. Its commit would name no member, and the coordinator would
+      // accept such a commit without checking membership.
       if (generationId === NO_GENERATION) throw removedFrom(groupId);
       await producer.sendOffsets({ groupId, memberId, generationId, groupInstanceId: null }, offsets);
       await producer.commit();

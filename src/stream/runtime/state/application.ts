@@ -25,7 +25,7 @@ export interface Remembered {
   readonly topics: readonly string[];
   readonly sortsKeys: boolean;
   /**
-   * The log start offsets, by partition, of changelogs that have lost records. The user has already accepted these
+   * The log start offsets of changelogs that have lost records, keyed by partition. The user has already accepted these
    * losses.
    */
   readonly trimmed: Readonly<Record<string, number>>;
@@ -94,8 +94,8 @@ export class Application {
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
     const stores = knownStores(this.#topology);
-    // Looks up the internal topics before reading the application record. A new application writes its record before it
-    // creates the topics, so this order never finds its topics without the record.
+    // Looks up the internal topics first, and then reads the application record. A new application does the opposite:
+    // it writes its record before it creates the topics. So if the topics are found, the record is found too.
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
@@ -159,7 +159,7 @@ export class Application {
     }
   }
 
-  /** Records the program in the application's topic, once the group has accepted it. */
+  /** Records the program in the application's topic, once the group has accepted the program. */
   async onRunning(): Promise<void> {
     this.#expected = [...internalTopics(this.#topology)];
     if (this.#next !== null) await this.#write(this.#next);
@@ -240,8 +240,8 @@ export class Application {
   }
 
   /**
-   * Warns that `stores` start empty if the group already has committed offsets. An application without a record may
-   * have run before, without stores or with an earlier release.
+   * Warns that `stores` start empty, if the group already has committed offsets. This can happen even if there is no
+   * application record. The application may have run before without stores, or with an earlier release.
    */
   async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
     if (stores.length === 0 || !await hasPositions(this.#cluster, this.#topology.applicationId)) return;

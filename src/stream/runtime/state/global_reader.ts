@@ -39,7 +39,7 @@ export class GlobalReader {
     this.#fetcher = new Fetcher(this.#cluster, {
       isolation: "read_committed",
       // Fails on an offset reset, because the tables would keep rows that the topic no longer has. The next session
-      // reads the topic into new tables.
+      // rebuilds the tables from the topic.
       onReset: (place, from) => {
         throw new BrokerError(
           `read ${keyOf(place)}`,
@@ -61,7 +61,7 @@ export class GlobalReader {
     while (this.#missing.size > 0 && await this.#readOnce());
   }
 
-  /** Reads later records, also in new partitions; resolves when the reader is closed. */
+  /** Keeps reading new records, including those in new partitions. Resolves when the reader is closed. */
   async follow(): Promise<void> {
     this.#setTimer();
     while (await this.#readOnce());

@@ -43,7 +43,7 @@ interface Checkpoint extends StateSummary {
    */
   readonly identity: string;
   readonly positions: readonly (readonly [topic: string, offset: number])[];
-  /** When the checkpoint was written, in Unix milliseconds. */
+  /** The time at which the checkpoint was written, in Unix milliseconds. */
   readonly writtenMs: number;
 }
 
@@ -84,7 +84,7 @@ export class LocalState {
     });
   }
 
-  /** Throws when the database has failed, also if the program has caught that error. */
+  /** Throws if the database has failed, even if the user's program has caught the original error. */
   check(): void {
     this.#disk?.summaries.get(SUMMARY_KEY);
   }
@@ -159,8 +159,8 @@ export class LocalState {
       if (offset < starts[index]! || offset > ends[index]!) {
         return `${topic} no longer has offset ${offset}`;
       }
-      // Rejects an old checkpoint if the changelog has newer records, because tombstones may have been removed since
-      // then. One extra offset is allowed for the marker of the last transaction.
+      // Rejects an old checkpoint if the changelog has newer records, because compaction may have removed tombstones
+      // among them. The changelog may be one offset ahead, because the marker of the last transaction takes an offset.
       if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
         return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
       }

@@ -40,7 +40,7 @@ const topicConfigs = [["cleanup.policy", "delete"], ["retention.ms", "60000"], [
 interface QueryParts {
   readonly topology: Topology;
   readonly instanceName: string;
-  /** How many tasks a subtopology with stores has. */
+  /** Returns the number of tasks of a subtopology that has stores. */
   taskCountOf(subtopology: Subtopology): number;
   /** Calls `read` while the stores hold only committed state. Resolves with null if the stores cannot be read now. */
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null>;
@@ -145,8 +145,8 @@ export class QueryServer {
 }
 
 /**
- * Converts the key text of a query into a key by parsing it as JSON. Uses the text as it is if the store has text keys
- * or the text is not valid JSON.
+ * Converts the key text of a query into a key, by parsing the text as JSON. The text is used unchanged if it is not
+ * valid JSON, or if the store has text keys.
  */
 const keyOfJson: KeyOfText = (text, keys) => {
   if (keys.isText) return text;

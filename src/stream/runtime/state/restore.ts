@@ -63,8 +63,8 @@ async function restoreStore(
       `it ends at ${end}, so the standby copy has records that the changelog has lost`,
     );
   }
-  // Warns if the changelog has lost its first records. The startup check also looks for this, but the records may have
-  // been deleted since then.
+  // Warns if the changelog has lost its first records. The startup check looks for such a loss too, but records may
+  // have been deleted after that check.
   if (start > 0 && retentionMs === null && !local.positions.has(topic)) {
     cluster.options.logger.warn(`store "${name}" may be missing rows`, {
       reason: `records were deleted from changelog ${topic}-${partition} before offset ${start}`,

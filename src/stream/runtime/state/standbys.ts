@@ -49,7 +49,7 @@ const positionOf = ({ copy, topic }: Changelog) => copy.local.positions.get(topi
 
 interface StandbysParts extends StateParts {
   readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
-  /** Called when the copies of the tasks that will move here are up to date. */
+  /** Called when the standby copies are up to date for the tasks that will move to this instance. */
   readonly onReady: () => void;
 }
 
@@ -107,7 +107,7 @@ export class Standbys {
     return copy?.local ?? null;
   }
 
-  /** Keeps the state of a task that has ended here as a standby copy. */
+  /** Turns the state of a task into a standby copy, after the task has stopped running on this instance. */
   keep(name: string, local: LocalState): void {
     if (this.#isClosed) local.close();
     else this.#add(name, local);
@@ -162,8 +162,8 @@ export class Standbys {
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
-      // Also fetches if the copy's position is beyond the end offset. The cause is either lost records or an open
-      // transaction, and the fetch result shows which.
+      // Also fetches if the copy's position is beyond the end offset. This happens if records were lost or a
+      // transaction is open. The fetch result shows which of the two is the cause.
       if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
@@ -207,8 +207,8 @@ export class Standbys {
   }
 
   /**
-   * Loads the time limit that each active task has committed into its standby copy. Rows then never expire earlier in
-   * the copy than in the task.
+   * Reads the time limit that each active task has committed, and sets it in the task's standby copy. Rows then never
+   * expire earlier in the copy than in the task.
    */
   async #followTime(copies: readonly Following[]): Promise<void> {
     for (const { subtopology, partition, local, changelogs } of copies) {
@@ -291,7 +291,10 @@ export class Standbys {
     return copy !== undefined && (lagOf(copy) ?? Infinity) <= ACCEPTABLE_LAG;
   }
 
-  /** Requests a rebalance when the copies of moving tasks are up to date and the leader does not know that yet. */
+  /**
+   * Requests a rebalance when the standby copies of the incoming tasks are up to date, unless the group leader already
+   * knows that.
+   */
   #tellReady(): void {
     const moving = this.#plan.moving.filter((name) => !this.#refused.has(name));
     const isKnown = moving.every((name) => this.#reported.has(name));

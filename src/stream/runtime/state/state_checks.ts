@@ -36,7 +36,9 @@ export async function lostTopics(
   return results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ name }) => name);
 }
 
-/** True when changelogs have state and the group is gone: it was deleted, or its offsets have expired. */
+/**
+ * True if the changelogs hold state but the consumer group is gone. The group was deleted, or its offsets have expired.
+ */
 export async function hasLostGroup(
   cluster: Cluster,
   groupId: string,
@@ -70,8 +72,8 @@ async function hasCommittedRecord(cluster: Cluster, topic: string): Promise<bool
 }
 
 /**
- * Warns about changelogs whose cleanup policy includes "delete" although their stores keep rows forever. Retention
- * would delete such rows.
+ * Warns if a store keeps its rows forever, but the cleanup policy of its changelog includes "delete". Retention would
+ * delete those rows.
  */
 export async function warnOfRetention(cluster: Cluster, changelogs: readonly Changelog[]): Promise<void> {
   const topics = changelogs.filter(({ retentionMs }) => retentionMs === null).map(({ topic }) => topic);

@@ -1,6 +1,6 @@
 /**
- * Where an instance keeps its stores: `ROOT/APPLICATION/NUMBER/TASK`. Instances on one machine may share the root: each
- * locks the first number that is free.
+ * The directory in which an instance keeps its stores: `ROOT/APPLICATION/NUMBER/TASK`. Instances on one machine may
+ * share the root. Each instance locks the first NUMBER that is free.
  */
 
 import { messageOf, UsageError } from "../../../core/errors.ts";
@@ -75,9 +75,9 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the database of a task, after waiting for its previous user to close it. `problemOf` returns why the content
-   * is unusable, or null. An unusable or corrupt database is replaced by an empty one. The returned database's `close`
-   * never rejects.
+   * Opens the database of a task. First waits until the previous user has closed it. `problemOf` returns the reason why
+   * the content is unusable, or null if it is usable. An unusable or corrupt database is replaced by an empty one. The
+   * returned database's `close` never rejects.
    */
   async open(name: string, problemOf: (database: Database) => Promise<string | null>): Promise<Database> {
     const before = this.#inUse.get(name);

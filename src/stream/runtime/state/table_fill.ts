@@ -1,6 +1,7 @@
 /**
- * Fills the store of a table from its topic, up to the task's position in that topic. This is needed when a program
- * starts to look up rows of the table, or when the store comes from a release whose tables had no changelog.
+ * Fills the store of a table from its topic, up to the task's position in that topic. This is needed in two cases.
+ * Either the program has begun to look up rows of the table, or the store was created by a release whose tables had no
+ * changelog.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -16,8 +17,8 @@ interface FilledTable {
   readonly name: string;
   readonly input: Input;
   /**
-   * The source topic offset up to which the table's rows are in the changelog. It is stored in a `Mark`, whose `ms`
-   * field holds an offset here instead of a time.
+   * An offset in the source topic. The changelog has all of the table's rows up to this offset. The offset is stored in
+   * the `ms` field of a `Mark`, although that field normally holds a time.
    */
   readonly logged: Mark;
 }

@@ -78,8 +78,8 @@ export async function prepareTopics(
 }
 
 /**
- * Raises `max.message.bytes` of new internal topics to the largest value among the program's sources and sinks, so that
- * they accept the same records.
+ * Raises `max.message.bytes` of new internal topics to the largest value among the program's sources and sinks. The
+ * internal topics then accept any record that those topics accept.
  */
 async function withSizeOfSources(
   cluster: Cluster,
@@ -107,7 +107,8 @@ async function countExisting(cluster: Cluster, topology: Topology): Promise<Part
     const found = cluster.known(topic);
     if (found !== undefined) counts.set(topic, found.partitions.length);
     else if (read.has(topic) && !internal.has(topic)) {
-      // Requests the unknown topic on its own, so that the error says whether it is missing or access is denied.
+      // Sends a separate request for the unknown topic. The error then says whether the topic is missing or access is
+      // denied.
       counts.set(topic, (await cluster.topic(topic)).partitions.length);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Warns when joined topics were partitioned by different hashes: equal keys are then in different tasks, and are never
- * joined. Clients differ in their default hash, and only the records show which hash a producer has used.
+ * Warns when joined topics were partitioned by different hashes. Equal keys are then in different tasks, and are never
+ * joined. Kafka clients use different default hashes, so the hash of a producer must be inferred from its records.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";

@@ -1,6 +1,6 @@
 /**
- * Returns the subtopologies that write the repartition topics that a given subtopology reads. Their progress limits its
- * stream time.
+ * Returns the upstream subtopologies of a subtopology: those that write its input repartition topics. Their progress
+ * limits its stream time.
  */
 
 import type { Subtopology, Topology } from "../../graph/topology.ts";
@@ -19,7 +19,8 @@ function ancestorsOf(topology: Topology, subtopology: Subtopology): ReadonlySet<
 
 /**
  * Returns the upstream subtopologies that limit the stream time of `subtopology`. Subtopologies that form a cycle with
- * it, as in a foreign-key join, are excluded, because they would wait for each other.
+ * `subtopology` are excluded, because the members of a cycle would wait for each other. A foreign-key join forms such a
+ * cycle.
  */
 export function upstreamOf(topology: Topology, subtopology: Subtopology): Subtopology[] {
   return writersOf(topology, subtopology).filter((one) => !ancestorsOf(topology, one).has(subtopology));

@@ -1,7 +1,7 @@
 /**
- * Joins the rows of a table with the rows that they reference in another table (KIP-213). Each left row subscribes to
- * the row that it references. It gets a response immediately, and again whenever that row changes. The reference may
- * change in the meantime, so a hash of the left value is used to detect stale responses.
+ * Joins a left table with a right table by foreign key (KIP-213). Each left row subscribes to the right row that it
+ * references. The left row gets a response immediately, and again whenever the right row changes. The left row may
+ * change its reference before a response arrives. A hash of the left value detects such stale responses.
  */
 
 import { changeStep, type View } from "../../dsl/parts.ts";
@@ -19,7 +19,7 @@ import { madeBefore, passMade } from "../tables.ts";
 export interface ForeignKeyJoin {
   readonly foreignKeyOf: (value: unknown, key: unknown) => unknown;
   readonly join: Joiner;
-  /** Whether this is a left join, which also emits left rows that reference no existing row. */
+  /** Whether this is a left join. A left join also emits a left row if the referenced row does not exist. */
   readonly isLeft: boolean;
 }
 
@@ -69,7 +69,7 @@ export const answeringSubscriptions =
     };
   };
 
-/** Responds to all subscriptions to a right row when that row changes. */
+/** When a right row changes, sends a response to each of its subscribers. */
 export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (task, next) => {
   const subscriptions = task.store(store);
   const each = task.guarded(next);

@@ -1,4 +1,4 @@
-/** Joins two streams: records of the same key, when they are near enough in time. */
+/** Joins two streams. Two records match if they have the same key and their timestamps are close enough. */
 
 import type { MakeStep, Step } from "../../graph/node.ts";
 import { NULL_KEY } from "../../task/record_problems.ts";
@@ -18,8 +18,8 @@ export interface JoinSide {
   /** The records of this side that have no match yet; null if the join does not need them. */
   readonly unmatched: StoreSpec<TimeStore<unknown, unknown[]>> | null;
   /**
-   * How many milliseconds a matching record may be earlier than a record of this side. `afterMs` is how much later it
-   * may be.
+   * How much earlier than a record of this side a matching record may be, in milliseconds. `afterMs` is how much later
+   * it may be.
    */
   readonly beforeMs: number;
   readonly afterMs: number;
@@ -63,8 +63,8 @@ function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatch
 
 /**
  * Returns a function that emits the unmatched records whose join window has closed. On each side, the scan stops at the
- * first record whose window is still open. As in Kafka Streams, the next scan runs only when that window closes. This
- * saves scans, but delays some records slightly.
+ * first record whose window is still open. As in Kafka Streams, the next scan waits until the window of that record
+ * closes. This saves scans, but delays some records slightly.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {
   const due = task.mark(`${join.left.store.name}.due`);

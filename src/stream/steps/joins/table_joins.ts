@@ -32,7 +32,8 @@ export const joiningRows =
 export interface TableJoin {
   readonly join: Joiner;
   /**
-   * Which tables may lack a row for a key: "none" for an inner join, "right" for a left join, "both" for an outer join.
+   * Says which tables may lack a row for a key. It is "none" for an inner join, "right" for a left join, and "both" for
+   * an outer join.
    */
   readonly mayLack: "none" | "right" | "both";
 }

@@ -20,11 +20,15 @@ export interface WindowState {
 
 interface WindowForm {
   /**
-   * How far the last timestamp that a window covers lies after the time under which its row is stored, in milliseconds.
+   * A window's row is stored under a time. Adding this many milliseconds to that time gives the last timestamp that the
+   * window covers.
    */
   readonly spanMs: number;
   readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
-  /** Whether a result is timestamped with the window's end, as for sessions, instead of with its last record. */
+  /**
+   * Whether a result gets the window's end as its timestamp, as sessions do. If false, it gets the timestamp of the
+   * window's last record.
+   */
   readonly isTimedByEnd: boolean;
 }
 
@@ -40,8 +44,8 @@ interface OpenWindows {
 }
 
 /**
- * Opens the window store of a task, and the saved times that track which windows are closed. The names of these times
- * are committed with the task's offsets.
+ * Opens the window store of a task. Also opens the saved times that track which windows are closed. These times are
+ * committed by name, with the task's offsets.
  */
 export function openWindows(
   task: TaskParts,

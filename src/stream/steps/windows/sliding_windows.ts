@@ -1,8 +1,9 @@
 /**
- * Aggregates over sliding windows. There is a window for each set of records that fit within the time difference. Each
- * record ends one window (its left window). Another window begins right after the record (its right window) if other
- * records follow soon enough. Both ends of a window are inclusive. Windows cannot begin before 0, so records with a
- * timestamp below the difference share the window that begins at 0.
+ * Aggregates over sliding windows. There is a window for each set of records whose timestamps lie within the configured
+ * time difference. One window ends at each record; this is the record's left window. If other records follow soon
+ * enough, another window begins right after the record; this is its right window. Both ends of a window are inclusive.
+ * A window cannot begin before time 0. So all records with a timestamp below the time difference share the window that
+ * begins at 0.
  */
 
 import type { SlidingWindows } from "../../dsl/groups/windows.ts";

@@ -1,6 +1,6 @@
 /**
- * How stores hold values. Programs may change an object after they have stored it, so values are held serialized, and
- * parsed for each reader.
+ * The form in which stores hold values. A value is serialized when it is stored, and parsed again for each reader. This
+ * is needed because a program may change an object after storing it.
  */
 
 import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";
@@ -14,8 +14,8 @@ export interface Timed<V> {
 }
 
 /**
- * A serialized value. A string represents its UTF-8 bytes, and a number represents its JSON. Both are faster and
- * smaller than a byte array.
+ * A serialized value. A string stands for its UTF-8 encoding, and a number stands for its JSON text. These two forms
+ * are faster and smaller than a byte array.
  */
 export type Held = Uint8Array | string | number;
 

@@ -1,6 +1,6 @@
 /**
- * A Bloom filter of the row ids that were evicted from caches. It avoids a disk look-up for a new key. Its size is
- * fixed: with too many ids it saves fewer look-ups, but stays correct.
+ * A Bloom filter of the row ids that were evicted from caches. It avoids a disk look-up for a new key. The filter has a
+ * fixed size. If it holds too many ids, it avoids fewer look-ups, but its results stay correct.
  */
 
 export class EvictedIds {

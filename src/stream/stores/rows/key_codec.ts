@@ -70,8 +70,8 @@ export class KeyCodec<K> {
    */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;
-    // Validates only keys that may be windowed keys. Those contain a timestamp near the end, whose first byte is zero;
-    // other keys rarely have a zero there.
+    // Validates only the keys that could be windowed keys. A windowed key has a timestamp near its end, and the first
+    // byte of that timestamp is zero. Other keys rarely have a zero at that position.
     if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
     // Normalizes object keys, because keys from a table's source topic have whatever property order their producers
     // used.

@@ -1,4 +1,4 @@
-/** Encodes numbers and keys as parts of row ids, so that string order of the ids gives the wanted row order. */
+/** Encodes numbers and keys as parts of row ids. Sorting the ids as strings then puts the rows in the desired order. */
 
 /** The length of a number in an id. */
 export const NUMBER_LENGTH = 7;

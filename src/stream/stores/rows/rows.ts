@@ -24,8 +24,8 @@ interface Entry {
   isUnlogged: boolean;
   isUnsaved: boolean;
   /**
-   * Whether the changelog may hold an earlier value of the row; `wasSaved` says the same for the disk table. If not, a
-   * row that is added and removed again needs no write.
+   * Whether the changelog may hold an earlier value of the row. If it holds none, a row that is added and then removed
+   * needs no write. `wasSaved` says the same for the disk table.
    */
   wasLogged: boolean;
   wasSaved: boolean;
@@ -39,7 +39,9 @@ function newEntry(
   return { id, held, timestamp, isUnlogged: false, isUnsaved: false, wasLogged: isOld, wasSaved: isOld };
 }
 
-/** The memory that an entry and its place in the map take, without the characters of its id and its value. */
+/**
+ * The memory overhead of an entry, including its slot in the map. The characters of its id and value are not included.
+ */
 const ENTRY_BYTES = 160;
 /** A table with fewer rows than this is loaded completely when it is attached, so it needs no look-ups on disk. */
 const PRELOADED_ROWS = 5_000;
@@ -82,7 +84,10 @@ export class Rows {
    * Caches the last id that was not found in the table, because a store often looks up a row twice before adding it.
    */
   #missingId: string | null = null;
-  /** This table's number in the filter of evicted ids; null when the table has rows that the filter does not know. */
+  /**
+   * This table's owner number in the Bloom filter of evicted ids. Null if the table has rows that were never added to
+   * the filter.
+   */
   #owner: number | null = null;
   usedBytes = 0;
 
@@ -92,7 +97,10 @@ export class Rows {
     this.#logRow = logRow;
   }
 
-  /** Keeps the rows in a table from now on, starting with the table's existing rows. Called before the first change. */
+  /**
+   * Makes `table` the storage for the rows from now on. The table's existing rows become the initial content. Call it
+   * before the first change.
+   */
   attach(table: Table): void {
     this.#table = table;
     this.#memory.caches.add(this);
@@ -169,7 +177,10 @@ export class Rows {
     }
   }
 
-  /** Writes the changes since the last call to the table, in order, so that each page of the table is written once. */
+  /**
+   * Writes all changes since the last call to the disk table. The changes are sorted, so that each page of the table is
+   * written only once.
+   */
   save(): void {
     if (this.#unsaved.length === 0) return;
     for (const id of this.#unsaved.sort()) {
@@ -203,7 +214,7 @@ export class Rows {
     this.#memory.caches.delete(this);
   }
 
-  /** Whether a row that is not cached is certainly not on disk either, so that the look-up can be skipped. */
+  /** Whether an uncached row is known to be absent from the disk too. If so, the disk look-up can be skipped. */
   #isMissing(id: string): boolean {
     return this.#isWhole || id === this.#missingId ||
       (this.#owner !== null && !this.#memory.evicted.mayHave(this.#owner, id));

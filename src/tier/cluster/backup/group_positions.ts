@@ -1,4 +1,7 @@
-/** Encodes the committed offsets of a coordinator as `__consumer_offsets` batches from which they can be restored. */
+/**
+ * Encodes the committed offsets of a coordinator as `__consumer_offsets` batches. The offsets can be restored from
+ * these batches.
+ */
 
 import { ByteWriter } from "../../../core/bytes/bytes.ts";
 import { offsetCommitRecord } from "../../../coordinator/group/records.ts";
@@ -15,7 +18,7 @@ const BATCH_BYTES = 256 * 1024;
 
 /**
  * Encodes all committed offsets of a coordinator as record batches. Groups may commit while this runs, so the result
- * may mix older and newer offsets. Each of them was really committed.
+ * may mix older and newer offsets. Still, every offset in the result was committed at some time.
  */
 export async function encodePositions(
   { shard }: Pick<GroupRunner, "shard">,

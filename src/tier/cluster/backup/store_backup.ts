@@ -1,8 +1,9 @@
 /**
- * Copies to the store the data that is needed, besides the segments, to rebuild a lost cluster. The live broker with
- * the lowest id copies the metadata, coordinators copy the offsets of their groups, and leaders copy the schemas and
- * the end offsets of partitions. The end offsets later show which records were lost. Nothing waits for the backup. A
- * failed copy is retried in the next round.
+ * Backs up cluster data to the store. Together with the segments, this data is enough to rebuild a lost cluster. The
+ * live broker with the lowest id copies the metadata. Coordinators copy the offsets of their groups. Leaders copy the
+ * schemas and the end offsets of partitions. The end offsets later show which records were lost.
+ *
+ * Nothing waits for the backup. A failed copy is retried in the next round.
  */
 
 import type { Broker } from "../../../broker/broker.ts";
@@ -125,7 +126,7 @@ export class StoreBackup {
 
   /**
    * Backs up the end offsets of the partitions that this broker leads. The format is that of Kafka's
-   * `replication-offset-checkpoint`, but with topic ids, because names can be reused.
+   * `replication-offset-checkpoint`. Topics are identified by id instead of by name, because names can be reused.
    */
   async #copyEnds(): Promise<void> {
     const { nodeId, clusterId, store, broker } = this.#parts;

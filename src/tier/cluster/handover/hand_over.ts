@@ -1,7 +1,7 @@
 /**
- * Prepares the directories of a stopped node for Apache Kafka, so that it finds the records in remote storage. Kafka
+ * Prepares the directories of a stopped node for Apache Kafka, so that Kafka finds the records in remote storage. Kafka
  * needs two things that Sluice does not keep: the catalogue of segments, and checkpoints that reach back to the first
- * stored record. Nothing is removed, and everything is checked before anything is written.
+ * stored record. The handover removes nothing, and runs all checks before its first write.
  */
 
 import { asksForTiering } from "../../../config/changes/tiered_topic.ts";
@@ -124,8 +124,8 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
 }
 
 /**
- * Opens the logs of the directories that have a clean-shutdown marker, because only those need no recovery. Throws if
- * there is none. A directory that holds only metadata never has the marker.
+ * Opens the logs in each directory that has a clean-shutdown marker, because only those logs need no recovery. Throws
+ * if no directory has the marker. A directory that holds only metadata never has it.
  */
 function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
@@ -145,7 +145,7 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
 }
 
 /**
- * Finds the local log of a stored partition. Throws if offsets are missing from both the store and the log, because
+ * Finds the local log of a stored partition. Throws if some offsets are neither in the store nor in the log, because
  * Kafka's consumers could not read past the gap.
  */
 function placeOf(stored: StoredPartition, logs: LogManager): Place {
@@ -199,8 +199,9 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
 }
 
 /**
- * Extends the leader epoch and log start offset checkpoints back to the first record in remote storage. Kafka expects
- * the log to start there, and uses an offset's leader epoch to find its remote segment.
+ * Extends two checkpoints back to the first record in remote storage: the leader epochs and the log start offset. Kafka
+ * expects the log to start at that record. It also needs the leader epoch of an offset to find the remote segment for
+ * that offset.
  */
 async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
   const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);

@@ -1,6 +1,6 @@
 /**
  * Kafka's catalogue of stored segments, the topic `__remote_log_metadata` (KIP-405). Sluice uses the manifests in the
- * store and does not update this topic, so the changes must be recorded there before Kafka takes over.
+ * store instead, and does not update this topic. So the topic must be brought up to date before Kafka takes over.
  */
 
 import { partitionOfKey } from "../../../client/partitioner.ts";
@@ -20,7 +20,10 @@ import type { StoredPartition } from "../../stored_partition.ts";
 
 export const CATALOGUE_TOPIC = "__remote_log_metadata";
 
-/** A segment passes through these states in this order. Kafka reads only those that are COPY_FINISHED. */
+/**
+ * The states of a segment, in the order in which it passes through them. Kafka reads only segments in the state
+ * COPY_FINISHED.
+ */
 const State = { COPY_STARTED: 0, COPY_FINISHED: 1, DELETE_STARTED: 2, DELETE_FINISHED: 3 } as const;
 
 /**
@@ -47,8 +50,8 @@ export function cataloguePartitionOf({ topicId, index }: TieredPartition, count:
   const id = new Uint8Array(16);
   writeUuid(topicId, id);
   const words = new ByteReader(id);
-  // Reproduces Kafka's hash: Java's hash of each 64-bit half of the topic id, then Objects.hash of the lower half, the
-  // upper half and the partition index.
+  // Reproduces Kafka's hash. First computes Java's hash of each 64-bit half of the topic id. Then applies Objects.hash
+  // to the lower half, the upper half and the partition index.
   const [upper, lower] = [words.readInt32() ^ words.readInt32(), words.readInt32() ^ words.readInt32()];
   const key = new ByteWriter(4);
   key.writeInt32([lower, upper, index].reduce((hash, part) => (Math.imul(hash, 31) + part) | 0, 1));

@@ -1,4 +1,4 @@
-/** Sets up a read-only node, which serves the remote storage of another cluster, on its first start. */
+/** Sets up a read-only node on its first start. Such a node serves the remote storage of another cluster. */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { UsageError } from "../../../core/errors.ts";

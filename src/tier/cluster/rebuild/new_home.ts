@@ -18,8 +18,8 @@ export interface NewHome {
 }
 
 /**
- * The number of producer ids that a rebuilt cluster skips. It exceeds what a cluster assigns between two backups, so
- * that no id is assigned twice.
+ * The number of producer ids that a rebuilt cluster skips. A cluster assigns fewer ids than this between two backups,
+ * so no id is assigned twice.
  */
 const SPARE_PRODUCER_IDS = 1_000_000;
 
@@ -50,8 +50,8 @@ export function* recordsAt(
 }
 
 /**
- * Returns a partition's state with this node as the only in-sync replica and no leader, as if it had stopped last. The
- * node becomes the leader, in a new epoch, as soon as it starts.
+ * Returns a partition's state with no leader, and with this node as the only in-sync replica. It looks as if this node
+ * had been the last replica to stop. The node becomes the leader, in a new epoch, as soon as it starts.
  */
 function placeAt(
   { nodeId, directoryId, isAlone = false }: NewHome,

@@ -33,7 +33,7 @@ export interface CutTransaction {
 type Transactions = Pick<RecoveredPartition, "hasTransactions" | "cutTransactions">;
 
 /**
- * Determines which records of a partition can be recovered. Scans the segments without a manifest if they may fill a
+ * Determines which records of a partition can be recovered. A segment that has no manifest is scanned if it may fill a
  * gap. Throws StoreError.
  */
 export async function recoverPartition(
@@ -90,8 +90,9 @@ function transactionsOfSurvey({ open }: BatchSurvey): Transactions {
 }
 
 /**
- * Finds the transactions that are open at the end of `segment` and were not aborted later. It uses the segment's
- * producer snapshot and its index of aborted transactions. If these are unusable, it scans the segment's batches.
+ * Finds the transactions that are open at the end of `segment` and were not aborted later. This function uses the
+ * segment's producer snapshot and the segment's index of aborted transactions. If these are unusable, it scans the
+ * segment's batches.
  */
 async function transactionsAtEnd(
   store: ObjectStore,

@@ -60,9 +60,9 @@ export function partitionKey(topicId: Uuid, index: number): string {
 const TOPICS = 8;
 
 /**
- * Reads the state of a cluster from remote storage, except the records of complete segments. `wanted` selects a cluster
- * by id if several share the store. Throws {@link UsageError} if there is no such cluster, `DecodeError` for corrupt
- * objects, and `StoreError`.
+ * Reads the state of a cluster from remote storage. The records of complete segments are not read. If several clusters
+ * share the store, `wanted` selects one by id. Throws {@link UsageError} if there is no such cluster, and `DecodeError`
+ * for corrupt objects. Also throws `StoreError`.
  */
 export async function findCluster(
   store: ObjectStore,
@@ -119,8 +119,8 @@ async function readSnapshot(store: ObjectStore, key: string) {
 }
 
 /**
- * Derives a history from the terms in the object names, for a store that has no recorded history. All objects then
- * belong to it.
+ * Derives a history from the terms in the object names, for a store that has no recorded history. All objects belong to
+ * the derived history.
  */
 function historyOfObjects(
   backups: readonly StoredObject[],
@@ -198,8 +198,8 @@ function leaderEpochsIn(
 }
 
 /**
- * Reads the backed-up end offsets of all partitions. If several brokers list a partition, such as a former and the
- * current leader, the highest offset wins.
+ * Reads the backed-up end offsets of all partitions. Several brokers may list the same partition, for example a former
+ * leader and the current one. The highest offset is then used.
  */
 async function readEnds(store: ObjectStore, objects: readonly StoredObject[]): Promise<Map<string, number>> {
   const ends = new Map<string, number>();

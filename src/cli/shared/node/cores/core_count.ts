@@ -12,13 +12,14 @@ export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, 
 }
 
 /**
- * Whether the node needs several processes: it is configured for more than one broker, or additional brokers of an
- * earlier run still have data. Throws {@link UsageError} if such data exists and `broker.cores` is not set.
+ * Whether the node needs several processes. It does if it is configured for more than one broker, or if additional
+ * brokers from an earlier run still have data. Throws {@link UsageError} if such data exists and `broker.cores` is not
+ * set.
  */
 export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
   if (!config.get("process.roles").includes("broker")) {
-    // A controller-only node rejects the flag --cores but ignores the config `broker.cores`, because it may share a
-    // config file with brokers.
+    // A controller-only node rejects the flag --cores. The config `broker.cores` is only ignored, not rejected, because
+    // the node may share a config file with brokers.
     if (config.statics.get("broker.cores")?.origin !== "flag") return false;
     throw new UsageError("--cores requires a node with the broker role");
   }

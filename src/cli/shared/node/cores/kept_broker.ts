@@ -23,8 +23,8 @@ export type KeeperWord =
   | "apply";
 
 /**
- * A broker prints this prefix on standard output after it has applied the cluster file. The error follows as JSON, or
- * null on success.
+ * A broker prints this prefix on standard output after it has tried to apply the cluster file. The prefix is followed
+ * by JSON: the error, or null on success.
  */
 export const APPLIED = "applied ";
 

@@ -43,7 +43,10 @@ export async function stayAfterAll(
 
 /** The retry delay when the other brokers cannot take this broker's replicas. */
 const RETRY_MS = 10_000;
-/** The interval and the maximum number of checks whether the logs of moved partitions have been deleted. */
+/**
+ * The interval between checks for whether the logs of moved partitions have been deleted, and the maximum number of
+ * these checks.
+ */
 const CHECK_INTERVAL_MS = 100;
 const MAX_CHECKS = 300;
 
@@ -59,8 +62,8 @@ export async function leaveForGood(
   const { platform: { disk, timers } } = context;
   let isStopping = false;
   void run.stopped.then(() => isStopping = true);
-  // Gives the drain a process without signal handlers, so that Ctrl-C prints no hint on how to keep waiting. The moves
-  // continue after this process ends.
+  // Passes the drain a `Process` that ignores signal handlers. Otherwise Ctrl-C would print a hint on how to keep
+  // waiting. The moves continue after this process ends.
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
   const cluster = node.openClient("sluice-broker");
@@ -76,7 +79,8 @@ export async function leaveForGood(
   try {
     await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
   } catch (error) {
-    // Only logs a warning, because the marker file matters only if the broker has to stay after all.
+    // A failure is only logged as a warning. The marker file is needed only if the broker later has to stay in the
+    // cluster.
     run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
   run.logger.info("moving all replicas to other brokers before leaving the cluster");

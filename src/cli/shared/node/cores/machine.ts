@@ -1,7 +1,8 @@
 /**
  * Runs several brokers on one machine, so that they look like one node from outside. Each broker is a separate process
- * with some of the partitions, and clients discover them through Metadata requests. Like a single node, the first
- * broker has the configured ports, the HTTP server and, if configured, the controller. The other brokers join it.
+ * and has some of the partitions. Clients discover the brokers through Metadata requests. The first broker acts like a
+ * single node: it has the configured ports, the HTTP server and, if configured, the controller. The other brokers join
+ * it.
  */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
@@ -80,8 +81,9 @@ export class Machine {
   }
 
   /**
-   * Chooses the ports of all brokers in advance, or throws `UsageError`. This is needed because the first broker starts
-   * its stream programs before the other brokers serve, and programs get their routes only once.
+   * Chooses the ports of all brokers in advance, or throws `UsageError`. The ports must be known early, because stream
+   * programs get their routes only once, when they start. The first broker starts its programs before the other brokers
+   * are serving.
    */
   #planRoutes(): void {
     const hostName = this.#context.process.hostName();
@@ -92,8 +94,8 @@ export class Machine {
   }
 
   /**
-   * Starts the brokers that are not running yet: those that the config asks for, and surplus brokers that still have
-   * data.
+   * Starts the brokers that are not running yet. These are the brokers that the config asks for, and any surplus
+   * brokers that still have data.
    */
   async #grow(): Promise<void> {
     if (this.#isStopping) return;
@@ -216,8 +218,8 @@ export class Machine {
   }
 
   /**
-   * Updates the routes to one broker, and sends all routes to all brokers. An old route is kept unless a new route has
-   * the same advertised address.
+   * Updates the routes to one broker, and then sends the complete list of routes to every broker. A new route replaces
+   * an old one only if both have the same advertised address.
    */
   #route(core: number, routes: readonly LocalRoute[]): void {
     const isReplaced = (old: LocalRoute) =>

@@ -51,8 +51,8 @@ export class Member {
   /** Resolves when the broker has left its cluster permanently; null unless it was asked to leave. */
   #left: PromiseWithResolvers<void> | null = null;
   /**
-   * Set while the broker is asked to apply the cluster file; otherwise null. Resolves with the error message, or with
-   * null on success.
+   * Pending while the broker is applying the cluster file, and null at other times. If applying fails, it resolves with
+   * the error message. On success, it resolves with null.
    */
   #applied: PromiseWithResolvers<string | null> | null = null;
   /** Resolves the next time that the broker becomes ready. Rejects if its first start fails. */
@@ -69,9 +69,9 @@ export class Member {
   }
 
   /**
-   * Starts the process, and restarts it whenever it ends. Resolves when the broker is ready, and throws if its initial
-   * start fails. After such a failure the first broker is not restarted, because it has the configured ports and the
-   * others need it.
+   * Starts the process, and restarts it whenever it ends. Resolves when the broker is ready, and throws if the initial
+   * start fails. The machine's first broker is not restarted after a failed initial start, because it has the
+   * configured ports and the other brokers need it.
    */
   async start(): Promise<void> {
     const { platform, closeTimeoutMs, logger } = this.#parts;
@@ -123,7 +123,10 @@ export class Member {
     void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
   }
 
-  /** Stops the broker cleanly after `turn` has resolved. Automatic restarts are disabled immediately. */
+  /**
+   * Stops the broker cleanly, but only after the promise `turn` has resolved. Automatic restarts are disabled
+   * immediately.
+   */
   async stop(turn?: Promise<unknown>): Promise<void> {
     this.#supervisor?.retire();
     if (turn !== undefined) await turn;

@@ -55,7 +55,10 @@ export function logsIn(directories: readonly string[], disk: Disk): string[] {
   });
 }
 
-/** Removes the data of a broker that has left its cluster; directories that still have records are only renamed. */
+/**
+ * Removes the data of a broker that has left its cluster. A directory that still has records is renamed instead of
+ * deleted.
+ */
 export async function removeData(config: BrokerConfig, core: number, disk: Disk): Promise<readonly string[]> {
   const metadata = config.get("metadata.log.dir");
   const homes = new Set([...directoriesOf(config), ...(metadata === null ? [] : [metadata])]);
@@ -67,8 +70,8 @@ export async function removeData(config: BrokerConfig, core: number, disk: Disk)
       kept.push(nameOfKept(directory, disk));
       disk.rename(directory, kept.at(-1)!);
     }
-    // Removes the empty parent directory, because Apache Kafka does not open a log directory with subdirectories that
-    // are not partitions.
+    // Removes the parent directory if it is empty. Apache Kafka refuses to open a log directory if any of its
+    // subdirectories is not a partition.
     if (disk.exists(`${home}/${MEMBERS}`) && disk.list(`${home}/${MEMBERS}`).length === 0) {
       disk.remove(`${home}/${MEMBERS}`);
     }

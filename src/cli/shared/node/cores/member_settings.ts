@@ -15,11 +15,11 @@ export type MemberSettings = Readonly<Record<string, string | null>>;
 /** The settings of a broker process, as JSON in an environment variable. */
 export interface MemberPlace {
   /**
-   * The broker's number on this machine. Number 1 is the main node, which also runs when only one broker is configured.
+   * The broker's number on this machine. Number 1 is the main node. If only one broker is configured, it is number 1.
    */
   readonly core: number;
   readonly settings: MemberSettings;
-  /** Whether the configuration includes this broker; otherwise it will be asked to leave. */
+  /** Whether the configuration includes this broker. If not, the broker will be asked to leave the cluster. */
   readonly isWanted: boolean;
   /** The routes to the brokers of this machine that are known when this broker starts. */
   readonly routes: readonly LocalRoute[];
@@ -41,8 +41,8 @@ export function withSettings(config: BrokerConfig, settings: MemberSettings): Br
 }
 
 /**
- * Returns the first broker's overrides: the ports that the system has assigned to it and, for an ephemeral node, the
- * temporary directory.
+ * Returns the config overrides of the first broker. They set the ports that the system has assigned to it. For an
+ * ephemeral node, they also set the temporary directory.
  */
 export function firstSettings(config: BrokerConfig, ports: Ports): MemberSettings {
   const settings: Record<string, string | null> = {};
@@ -68,8 +68,8 @@ export function listenerSettings(config: BrokerConfig, core: number, ports: Port
     port: ports.of(core, one),
   }));
   const advertised = listeners.flatMap(({ name, address, advertised, port }) =>
-    // Shifts the advertised port by as much as the listening port, because users forward consecutive ports. Ports
-    // chosen by the system cannot be forwarded.
+    // Adds the same offset to the advertised port as to the listening port, because users forward a range of
+    // consecutive ports. A port that the system chooses is skipped, because it cannot be forwarded.
     advertised === null || address.port === 0
       ? []
       : [`${name}://${formatAddress({ ...advertised, port: advertised.port + port - address.port })}`]

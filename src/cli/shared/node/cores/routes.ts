@@ -10,8 +10,8 @@ import { type LocalRoute, localRoute } from "../../../../platform/network/local_
 import type { Ready } from "../ready.ts";
 
 /**
- * Returns the routes to the listeners of a node with this config. System-assigned ports are included only once `ready`
- * is given, because they are unknown before.
+ * Returns the routes to the listeners of a node with this config. System-assigned ports are included only if `ready` is
+ * given, because they are unknown until the node is ready.
  */
 export function routesTo(
   config: BrokerConfig,

@@ -1,6 +1,6 @@
 /**
- * Runs several brokers on one machine in the same way as a single broker: the command starts them, and one signal stops
- * them.
+ * Runs several brokers on one machine, which the user controls like a single broker: one command starts them all, and
+ * one signal stops them all.
  */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
@@ -37,7 +37,10 @@ export async function serveAll(config: BrokerConfig, run: MachineRun, context: C
   }
 }
 
-/** Whether a SIGHUP means that the terminal was closed. If not, as for a service, the signal requests a restart. */
+/**
+ * Whether a SIGHUP means that the terminal was closed. If it does not, for example in a service, the signal is a
+ * request to restart.
+ */
 export function hasLostTerminal(
   { stdin, stdout, stderr, outlivesTerminal }: Pick<
     Process,

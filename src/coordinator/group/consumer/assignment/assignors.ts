@@ -86,8 +86,8 @@ class Share {
   }
 
   /**
-   * Moves one partition to a subscriber of its topic that has at least two partitions fewer. Returns false if no such
-   * move exists.
+   * Moves one partition to another subscriber of the partition's topic. The receiver must have at least two fewer
+   * partitions than the giver. Returns false if no such move exists.
    */
   giveOne(byTopic: ReadonlyMap<Uuid, Sharing<Share>>): boolean {
     const asked = new Set<Uuid>();
@@ -113,8 +113,8 @@ class Share {
 }
 
 /**
- * Moves partitions until the assignment is balanced. That is the case when no member can give a partition to a member
- * that has at least two fewer.
+ * Moves partitions until the assignment is balanced. It is balanced when no member can give a partition to another
+ * member that has at least two fewer partitions.
  */
 function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Share>>): void {
   const sharings = new Set(byTopic.values());
@@ -125,8 +125,8 @@ function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Shar
     for (const share of shares.toSorted((one, other) => other.size - one.size)) {
       while (share.size >= least + 2 && share.giveOne(byTopic)) {
         isLevel = false;
-        // Resets the cached minimums, because the member that gave a partition may now be the smallest subscriber of
-        // other topics.
+        // Resets the cached minimums. The member that gave up a partition may now have the fewest partitions among the
+        // subscribers of another topic.
         if (sharings.size > 1) { for (const sharing of sharings) sharing.forget(); }
       }
     }

@@ -1,7 +1,7 @@
 /**
- * Moves a member step by step from its current to its target assignment (KIP-848). First the member revokes the
- * partitions that other members need. Then it gets the free partitions. It gets the remaining partitions after their
- * owners have revoked them.
+ * Moves a member step by step from its current assignment to its target assignment (KIP-848). First the member revokes
+ * the partitions that other members need. Then it gets the target partitions that have no owner. Finally it gets the
+ * remaining partitions, after their owners have revoked them.
  */
 
 import type { Uuid } from "../../../../core/ids.ts";

@@ -4,19 +4,25 @@
 
 export class Sharing<Share extends { readonly size: number }> {
   readonly #shares: readonly Share[];
-  /** The fewest partitions that any member has. The search for such a member resumes at index `#from`. */
+  /**
+   * The smallest number of partitions that any member has. The search for a member with this number resumes at index
+   * `#from`.
+   */
   #least = 0;
   #from: number;
 
-  /** Takes the growing assignments of the members that subscribe to a topic. `shares` must not be empty. */
+  /**
+   * `shares` holds the assignments of the members that subscribe to a topic, and must not be empty. These assignments
+   * grow as partitions are assigned.
+   */
   constructor(shares: readonly Share[]) {
     this.#shares = shares;
     this.#from = shares.length;
   }
 
   /**
-   * Returns the next member assignment with the fewest partitions. When none of the cached minimum size is left,
-   * recomputes the minimum and starts over.
+   * Returns the assignment of the next member that has the fewest partitions. If no assignment has the cached minimum
+   * size any more, recomputes the minimum and searches again from the start.
    */
   smallest(): Share {
     while (true) {

@@ -2,8 +2,8 @@
  * Converts groups between the classic and the consumer protocol during a rolling upgrade or downgrade of their members
  * (KIP-848).
  *
- * A classic group becomes a consumer group when the first consumer-protocol member joins; the other members continue
- * unchanged. It becomes classic again when the last consumer-protocol member leaves.
+ * A classic group becomes a consumer group when the first consumer-protocol member joins. The other members continue
+ * unchanged. The group becomes classic again when the last consumer-protocol member leaves.
  */
 
 import { sum } from "../../../../core/collections/lists.ts";
@@ -83,8 +83,9 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
 }
 
 /**
- * Marks the partitions that a member still owns, but that are assigned to nobody, as pending revocation. A cooperative
- * member (KIP-429) keeps reading them until it has revoked them. They become free when it rejoins without them.
+ * A member may still own partitions that are no longer assigned to anybody. This function marks them as pending
+ * revocation, because a cooperative member (KIP-429) keeps reading them until it has revoked them. The partitions
+ * become free when the member rejoins without them.
  */
 function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
   const unassigned = held.map(({ topicId, partitions }) => ({
@@ -118,8 +119,8 @@ function groupRecords({ groupId, members, targets, epoch, metadataHash }: Consum
 }
 
 /**
- * Converts a consumer group back to a classic group if all members except those in `leaving` use the classic protocol.
- * Returns false if the group is not converted.
+ * Converts a consumer group back to a classic group, if all remaining members use the classic protocol. The members in
+ * `leaving` are not counted. Returns false if the group is not converted.
  */
 export function downgrade(
   shard: GroupShardState,
@@ -140,8 +141,8 @@ export function downgrade(
   // Skips the downgrade if the members do not fit into the single record of a classic group. A consumer group has no
   // such limit, because each member has its own records.
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
-  // These assignments do not come from a leader, and may omit partitions. The record therefore names no leader, so that
-  // a coordinator that loads it also starts a rebalance.
+  // These assignments do not come from a leader and may omit partitions, so the group needs a rebalance. The record
+  // names no leader. This makes any coordinator that loads the record start a rebalance too.
   const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
     // If the consumer group still exists, the append has failed and the downgrade is abandoned.

@@ -1,6 +1,7 @@
 /**
- * Members of the classic protocol in a consumer group (KIP-848): they join, sync, send heartbeats and leave as usual,
- * but the coordinator assigns their partitions. It asks a member to rejoin when its partitions change.
+ * Handles classic-protocol members in a consumer group (KIP-848). They join, sync, send heartbeats and leave as usual,
+ * but the coordinator assigns their partitions. The coordinator asks a member to rejoin when that member's partitions
+ * change.
  */
 
 import { ErrorCode } from "../../../../protocol/error_codes.ts";
@@ -51,8 +52,8 @@ export function joinConsumerGroup(
   if (typeof admitted === "number") return answer(admitted);
   if (isRefusal(admitted)) return answer(admitted.errorCode);
   const held = withIds(subscription.ownedPartitions ?? [], topics);
-  // Rejects an unknown member that still owns partitions. It was removed from the group, so others may own them now,
-  // and it must revoke them first.
+  // Rejects an unknown member that still claims partitions. The member was removed from the group, so other members may
+  // own these partitions now. It must revoke them before it joins again.
   if (admitted.isNew && admitted.replaces === null && held.length > 0) {
     return answer(ErrorCode.UNKNOWN_MEMBER_ID);
   }
@@ -131,7 +132,9 @@ export function syncConsumerGroup(
   answer(ErrorCode.NONE, writeAssignment(member.assigned, shard.topics, protocols[0]!.metadata));
 }
 
-/** Heartbeat: the response says whether the member must join again, to give up or receive partitions. */
+/**
+ * Handles Heartbeat. The response says whether the member must join again in order to give up or receive partitions.
+ */
 export function beatInConsumerGroup(
   shard: GroupShardState,
   group: ConsumerGroup,
@@ -141,15 +144,15 @@ export function beatInConsumerGroup(
   if (typeof member === "number") return member;
   keepAlive(shard, group, member);
   const isAlone = group.classicMembers.length === group.members.size;
-  // Downgrades the group if its last consumer-protocol member was a static member that has rejoined with the classic
-  // protocol.
+  // Downgrades the group if no consumer-protocol member is left. This happens here when the last such member was static
+  // and has rejoined with the classic protocol.
   if (isAlone && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
     return ErrorCode.REBALANCE_IN_PROGRESS;
   }
   const isBehind = member.epoch < group.assignmentEpoch || member.state === MemberState.UNREVOKED ||
     (member.state === MemberState.UNRELEASED && !isWaiting(group, member)) ||
-    // Also requests a rejoin if a new assignment is due and only classic members are left. No consumer-protocol
-    // heartbeat will compute it then.
+    // Also requests a rejoin if a new assignment is due and only classic members are left. In such a group, no
+    // consumer-protocol heartbeat will arrive to trigger the new assignment.
     (isAlone && group.epoch > group.assignmentEpoch);
   if (!isBehind) return ErrorCode.NONE;
   awaitRejoin(shard, group, member);

@@ -59,7 +59,10 @@ export function writeAssignment(owned: Owned, topics: TopicsImage, metadata: Uin
   return writer.toBytes();
 }
 
-/** Converts partitions from topic names to topic ids: each topic once, without deleted topics. */
+/**
+ * Converts a list of partitions so that it uses topic ids instead of topic names. Each topic appears once, and deleted
+ * topics are left out.
+ */
 export function withIds(
   named: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
   topics: TopicsImage,

@@ -46,8 +46,8 @@ export function patternRecord(
   return {
     type: "pattern",
     key: { groupId, regularExpression: pattern },
-    // Writes 0 as `version`, where Kafka stores its metadata version. If Kafka takes over the group, it matches the
-    // pattern again.
+    // Writes 0 as `version`. Kafka stores its metadata version in this field. If Kafka takes over the group, Kafka
+    // matches the pattern again.
     value: { topics: [...topics], version: 0, timestamp: timestampMs },
   };
 }
@@ -139,7 +139,8 @@ function applyMember(
   const { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs } = value;
   const classic = value.classicMemberMetadata;
   group.setMember({
-    // Starts from a blank member if there is none yet, because a compacted log has a member's records in any order.
+    // Starts from a blank member if the member does not exist yet. In a compacted log, a member's records can come in
+    // any order.
     ...group.members.get(memberId) ?? blankMember(memberId),
     ...{ instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs },
     topicNames: value.subscribedTopicNames,
@@ -169,8 +170,8 @@ function applyCurrent(
 }
 
 /**
- * Before Kafka 4.3 the assignment epochs were not stored. The member epoch replaces them, because it is at least as new
- * as any of them.
+ * Before Kafka 4.3 the assignment epochs were not stored. The member epoch is used instead, because no assignment epoch
+ * can be newer than the member epoch.
  */
 function readPartitions(
   topics: ConsumerGroupCurrentMemberAssignmentValue["assignedPartitions"],

@@ -24,7 +24,8 @@ type Configs = OutputOf<typeof describeTopicConfigs>;
 type Config = Configs["configs"][number];
 
 /**
- * Formats a large config value as a duration or size. Returns null for a small value, or for a config that is neither.
+ * Formats a large config value as a duration or size. Returns null if the value is small, or if the config is not a
+ * duration or size.
  */
 function inWords({ name, value }: Pick<Config, "name" | "value">): string | null {
   const amount = Number(value ?? NaN);
@@ -108,8 +109,8 @@ function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => v
 }
 
 /**
- * The table of a topic's or broker's configs, with those set directly on it first. `children` are shown next to the
- * search field.
+ * The table of a topic's or broker's configs. Configs that are set directly on that resource come first. `children` are
+ * shown next to the search field.
  */
 export function ConfigTable({ owner, children }: { owner: Owner; children?: ComponentChildren }) {
   // Reloads the configs whenever the cluster metadata (`layout`) changes, because a config may have changed too.

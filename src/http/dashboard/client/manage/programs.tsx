@@ -1,5 +1,8 @@
 /** @jsxImportSource preact */
-/** The stream programs that brokers run: their state, their output, and pause, resume and remove. */
+/**
+ * Shows the stream programs that brokers run, with their state and output. The user can pause, resume and remove a
+ * program.
+ */
 
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listPrograms, programLogs } from "../../../../admin/programs.ts";

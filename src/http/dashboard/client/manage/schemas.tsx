@@ -45,8 +45,8 @@ function linesOf({ schema }: Version): string {
 }
 
 /**
- * Registers a schema, either under a new subject or as the next version after `latest`. A next version keeps the
- * references of `latest`.
+ * Registers a schema, either under a new subject or as the next version after `latest`. In the second case, the new
+ * version keeps the references of `latest`.
  */
 function RegisterDialog(
   { latest, onDone, onClose }: { latest?: Version; onDone: (subject: string) => void; onClose: () => void },

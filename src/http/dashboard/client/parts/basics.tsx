@@ -22,7 +22,7 @@ export function PageHead(
   useEffect(() => {
     document.title = `${visible(title)} · Sluice`;
     const active = document.activeElement;
-    // The first page leaves the focus at the start, where the skip link is.
+    // On the first page, the focus stays on the start of the document, where the skip link is.
     if (visits.peek() === 0 || active?.closest("nav")) return;
     heading.current?.focus({ preventScroll: true });
   }, [title]);

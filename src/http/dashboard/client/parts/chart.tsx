@@ -88,8 +88,7 @@ function Legend(
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);
   /**
-   * Holds the plot together with the lines that it was created for, because the `lines` prop may change before the plot
-   * is recreated.
+   * Holds the plot and the lines from which it was created. The `lines` prop may change before the plot is recreated.
    */
   const drawn = useRef<{ readonly plot: uPlot; readonly lines: readonly Line[] } | null>(null);
   const pointed = useSignal<number | null>(null);

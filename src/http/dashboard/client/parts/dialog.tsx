@@ -21,7 +21,10 @@ export function FormDialog(
     wide?: boolean;
     /** The label of the button that closes the dialog. */
     closing?: string;
-    /** Submits the form. On an error the dialog shows it; otherwise the dialog closes, unless the result is "stay". */
+    /**
+     * Submits the form. If this fails, the dialog shows the error. If it succeeds, the dialog closes, unless the result
+     * is "stay".
+     */
     onSubmit: () => Promise<void | "stay">;
     onClose: () => void;
     children: ComponentChildren;
@@ -77,7 +80,7 @@ export function DialogButton(
     /** The name for screen readers, where the label alone is ambiguous. */
     name?: string;
     look?: string;
-    /** Whether the dialog begins with a preview, which read-only pages offer too. */
+    /** Whether the dialog begins with a preview. Read-only pages also offer the preview. */
     hasPreview?: boolean;
     children: (close: () => void) => ComponentChildren;
   },

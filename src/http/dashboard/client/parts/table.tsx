@@ -32,7 +32,7 @@ interface Head {
   readonly head: string;
   /** The CSS class of the column, such as `number` for right-aligned numbers. */
   readonly class?: string;
-  /** Whether the header is hidden from everyone except screen readers, because the column needs no label. */
+  /** Whether the header is visible only to screen readers. Used for a column that needs no label. */
   readonly isHeadHidden?: boolean;
 }
 
@@ -84,8 +84,8 @@ export interface SortableColumn<T> extends Head {
 }
 
 /**
- * A table that the user sorts with its column headers. The URL holds the sort order, such as `-lag` for the largest lag
- * first; `order` is the default. Numeric columns sort in descending order first.
+ * A table that the user sorts with its column headers. The URL holds the sort order; for example, `-lag` puts the
+ * largest lag first. `order` is the default sort order. Numeric columns start in descending order.
  */
 export function SortedTable<T>(
   { rows, columns, order, most = Infinity, ...others }: RowsProps<T> & {

@@ -20,7 +20,10 @@ const LAST_COLUMNS = ["headers", "keyFormat", "valueFormat", "transaction"];
 
 const rowOf = (cells: readonly string[]) => `${cells.map(cellOf).join(",")}\r\n`;
 
-/** The cell of a key or value, and the format that tells null from empty text, and bytes from their base64. */
+/**
+ * Returns the cell text of a key or value, and its format. The format distinguishes null from empty text, and
+ * base64-encoded bytes from ordinary text.
+ */
 function cellsOf(
   record: StoredRecord,
   part: "key" | "value",

@@ -25,7 +25,9 @@ const TERMS = ["key", "value", "filter", "keyAs", "valueAs"] as const;
 
 type Query = Readonly<Record<string, string>>;
 
-/** The progress of a search: the records read, and the offsets covered out of the total. */
+/**
+ * The progress of a search: the number of records read, the number of offsets covered, and the total number of offsets.
+ */
 export interface Progress {
   readonly scanned: number;
   readonly covered: number;
@@ -88,7 +90,7 @@ export class RecordSearch {
   readonly key = signal("");
   readonly value = signal("");
   readonly filter = signal("");
-  /** The type as which keys are decoded; empty to use the schema that each record refers to. */
+  /** The type used to decode keys. If it is empty, each key is decoded with the schema that its record refers to. */
   readonly keyAs = signal("");
   readonly valueAs = signal("");
 
@@ -108,7 +110,7 @@ export class RecordSearch {
   #page = PAGE;
   #stop = new AbortController();
 
-  /** Fills the search form from the URL parameters in `query`, as {@link inAddress} writes them. */
+  /** Fills the search form from the URL parameters in `query`. They have the format that {@link inAddress} writes. */
   constructor(topic: string, query: URLSearchParams) {
     this.topic = topic;
     for (const name of [...TERMS, "partition", "from", "offset"] as const) {
@@ -182,7 +184,7 @@ export class RecordSearch {
     });
   }
 
-  /** Draws the matches from an index on, or the last ones if the index is near the end. */
+  /** Draws the matches starting at `index`. If `index` is near the end, draws the last matches. */
   drawFrom(index: number): void {
     this.firstDrawn.value = Math.max(0, Math.min(index, this.found.value.length - MAX_DRAWN));
   }

@@ -72,8 +72,8 @@ export async function sendRecords(
 }
 
 /**
- * Holds the editing state of a record's key or value. The text is the decoded form if a schema can encode it again;
- * otherwise it is the stored form.
+ * Holds the editing state of a record's key or value. The user edits the decoded form if a schema can encode it again.
+ * Otherwise the user edits the stored form.
  */
 function usePart(record: StoredRecord, part: "key" | "value") {
   const schema = record[`${part}Schema`];
@@ -84,7 +84,10 @@ function usePart(record: StoredRecord, part: "key" | "value") {
   return {
     text,
     hint: schema ? `JSON, written with schema ${schema.id}` : base64 === undefined ? undefined : "Base64",
-    /** The name of the schema id header to drop, because it no longer applies after an edit; null if there is none. */
+    /**
+     * The name of the schema id header if an edit has made that header invalid, so that it must be dropped. Otherwise
+     * null.
+     */
     staleHeader: isEdited && schema ? `__${part}_schema_id` : null,
     changes() {
       if (!isEdited) return {};

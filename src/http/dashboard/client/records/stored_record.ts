@@ -50,8 +50,8 @@ export function columnsIn(text: string): string[] {
 }
 
 /**
- * Returns the field at a path as text; empty if it is missing. A path without the prefix `key.` or `headers.` refers to
- * the record's value.
+ * Returns the field at a path as text, or an empty string if the field is missing. A path refers to the record's value,
+ * unless it starts with `key.` or `headers.`.
  */
 export function fieldOf(record: StoredRecord, path: string): string {
   const [, part = "value", rest = ""] = /^(?:(key|value|headers)\.)?(.*)$/s.exec(path)!;

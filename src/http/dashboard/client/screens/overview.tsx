@@ -139,7 +139,8 @@ const charts: readonly Shown[] = [
 
 export function Overview() {
   const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
-  // All charts except the first describe the node that serves the page, so they are shown only if there is such a node.
+  // All charts except the first describe the node that serves the page. They are hidden if the page is not served by a
+  // node.
   const hasNode = layout.value?.nodeId !== -1 && pulse.value?.isQuorumHidden !== true;
   const node = layout.value?.nodeId ?? UNKNOWN;
   return (

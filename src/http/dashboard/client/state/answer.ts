@@ -1,4 +1,4 @@
-/** The hook with which a component loads data from the server while it is shown. */
+/** A hook that loads data from the server while a component is shown. */
 
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";

@@ -142,7 +142,7 @@ export async function loadSession(): Promise<void> {
     session.value = await response.json() as Session;
     hasRegistry.value = session.value.remote?.hasRegistry ?? true;
   } catch {
-    // The error can be ignored. The event stream already reports a lost server, and without a session only the
-    // laboratory is missing.
+    // The error can be ignored. The event stream already reports a lost server. Without a session, only the failure
+    // injection screen is missing.
   }
 }

@@ -1,6 +1,6 @@
 /** The addresses of all pages. The browser tests must visit each of them. */
 
-/** `*` stands for a name. The first match counts. */
+/** The address patterns of the pages. `*` stands for a name. The first matching pattern is used. */
 export const PAGES = [
   "",
   "brokers",
@@ -30,7 +30,7 @@ export const PAGES = [
 
 export type PageName = (typeof PAGES)[number];
 
-/** The page at the segments of an address; undefined when there is none. */
+/** Returns the page that matches the path segments of a URL; undefined if no page matches. */
 export function pageAt(path: readonly string[]): PageName | undefined {
   return PAGES.find((page) => {
     const parts = page === "" ? [] : page.split("/");

@@ -81,8 +81,8 @@ function useNoted<T>(
   { read, write }: { read(text: string | null): T; write(value: T): string },
 ): Signal<T> {
   const value = useSignal(read(route.peek().query.get(name)));
-  // The order matters: the first effect applies navigation to the value, and the second writes the user's choice to the
-  // URL.
+  // The order of the two effects matters. The first updates the value after a navigation. The second writes the user's
+  // choice to the URL.
   useSignalEffect(() => {
     value.value = read(route.value.query.get(name));
   });

@@ -1,4 +1,4 @@
-/** The colour scheme: that of the system until the user chooses one. */
+/** The colour scheme. The system's scheme is used until the user chooses another one. */
 
 import { signal } from "@preact/signals";
 

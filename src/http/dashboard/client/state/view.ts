@@ -42,7 +42,10 @@ export interface PartitionView extends PartitionLayout {
   readonly health: PartitionHealth;
 }
 
-/** From worst to best: no leader, too few in sync for writes with acks=all, some out of sync, healthy. */
+/**
+ * The health of a partition, from worst to best: no leader, too few in-sync replicas for acks=all, some replicas out of
+ * sync, healthy.
+ */
 export type PartitionHealth = "offline" | "under-min-isr" | "under-replicated" | "well";
 
 export interface TopicView {
@@ -162,7 +165,10 @@ function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
   }));
 }
 
-/** Formats a count such as `3 topics and 1 internal`: the users' topics, and the topics that Kafka creates itself. */
+/**
+ * Formats a count such as `3 topics and 1 internal`. The first number counts the users' topics. The second counts the
+ * topics that Kafka creates itself.
+ */
 export function withInternal(one: string, things: readonly { readonly isInternal: boolean }[]): string {
   const internal = things.filter(({ isInternal }) => isInternal).length;
   return `${plural(things.length - internal, one)}${

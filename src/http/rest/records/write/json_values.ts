@@ -1,6 +1,6 @@
 /**
  * Represents bytes in JSON, as `sluice produce` and `sluice consume` do with `--format json`. A string stands for its
- * UTF-8 bytes, and any other value for its JSON text. Bytes that are not text go into another field as base64.
+ * UTF-8 bytes. Any other value stands for its JSON text. Bytes that are not text go into another field as base64.
  */
 
 import type { ProducerRecord } from "../../../../client/producer/options.ts";
@@ -17,7 +17,10 @@ import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
 /** The size limit for parsing a key or value as JSON. Parsing a larger one would block the broker for too long. */
 const MAX_PARSED_BYTES = 4_194_304;
 
-/** How bytes are shown: as text if they are UTF-8, as JSON if they are also valid JSON, or always as base64. */
+/**
+ * The formats for showing bytes. "text" shows UTF-8 bytes as text. "json" also parses them if they are valid JSON.
+ * "base64" always shows base64.
+ */
 export const valueFormats = ["text", "json", "base64"] as const;
 export type ValueFormat = (typeof valueFormats)[number];
 

@@ -38,7 +38,7 @@ import {
 import type { NewRecord, ReadyRecord } from "../record_json.ts";
 import { decodedOf, originalOf, withNewBytes, withoutUnchanged } from "./copied_records.ts";
 
-/** How many different schemas the records of one request may name. */
+/** The maximum number of different schemas that the records of one request may use. */
 const MAX_SCHEMAS = 100;
 const PARTS = ["key", "value"] as const;
 
@@ -154,7 +154,10 @@ function* partsOf(
   return parts;
 }
 
-/** Rejects a base64 field or a schema header for a key or value that already specifies a schema. */
+/**
+ * If a key or value specifies a schema, rejects the record when it also has a base64 field or a schema header for that
+ * part.
+ */
 function checkAlone(record: NewRecord, part: RecordPart): void {
   if (record[`${part}Base64`] !== undefined) {
     throw new InvalidValue(`conflicts with ${part}Schema; expected ${part} as JSON`).inside(`${part}Base64`);

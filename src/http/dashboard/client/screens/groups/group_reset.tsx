@@ -1,5 +1,5 @@
 /** @jsxImportSource preact */
-/** Resets the offsets of a group without members, deletes the group, or sends its dead letters back. */
+/** Dialogs that reset the offsets of an empty group, delete a group, or send a group's dead letters back. */
 
 import { type Signal, useSignal } from "@preact/signals";
 import type { redriveGroup } from "../../../../../admin/groups/redrive.ts";

@@ -11,7 +11,7 @@ const ASSIGNORS = "sluice-stream-";
 
 export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
   // Requests the topology only for a stream program. During a rebalance the group has no assignor, so nothing is
-  // requested, but it is still the same program.
+  // requested then. The program itself does not change in a rebalance.
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
   const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;
   if (!topology) return null;
