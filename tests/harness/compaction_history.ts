@@ -61,8 +61,9 @@ class EventfulTime extends RestlessTime {
     super(1 / 3);
   }
 
-  override yield(): Promise<void> {
-    this.onYield();
+  override yield(isShort = false): Promise<void> {
+    // A flusher yields briefly from inside an append, where nothing else can run.
+    if (!isShort) this.onYield();
     return Promise.resolve();
   }
 }
