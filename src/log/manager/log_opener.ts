@@ -73,7 +73,9 @@ export class LogOpener {
     const path = join(directory.path, name);
     // Ignores the saved offsets if the log has already moved to another data directory. These offsets may belong to a
     // copy that was moving back to this directory.
-    const isLeft = found.logs.length > 1 && disk.exists(join(path, MOVED_MARKER));
+    // A power cut can lose the marker, so such a copy counts as a marker too.
+    const hasCopy = found.copies.some((copy) => copy.directory === directory);
+    const isLeft = found.logs.length > 1 && (hasCopy || disk.exists(join(path, MOVED_MARKER)));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
