@@ -466,7 +466,8 @@ export class GroupConsumer {
     for (const place of flatten(partitions)) {
       if (this.#given !== null && keyOf(this.#given) === keyOf(place)) this.#given = null;
       this.#positions.stop(place);
-      this.#fetcher.remove(place);
+      // Also drops the records that are already fetched. If the partition is assigned again, it is fetched anew.
+      this.pause(place);
     }
   }
 

@@ -454,3 +454,20 @@ groupTest("an offset that is gone is left for where the options say", async (gro
   await until(() => second.read.length === 1, "a record");
   assert.deepEqual(second.read, ["t-0@10=z"]);
 });
+
+groupTest("records that arrive during a rebalance do not stop their partition", async (groups, start) => {
+  const member = start({
+    listener: {
+      // The waiting fetch returns the first record. The fetch after the rebalance returns both.
+      onJoining: async () => {
+        append(groups, "t", 0, "a");
+        await new Promise((resolve) => setTimeout(resolve, 100));
+      },
+      onRevoked: () => append(groups, "t", 0, "b"),
+    },
+  });
+  await member.has("t:0,1,2,3");
+  member.consumer.rejoin("a test");
+  await until(() => member.read.length >= 2, "both records");
+  assert.deepEqual(member.read, ["t-0@0=a", "t-0@1=b"]);
+});
