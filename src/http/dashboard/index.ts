@@ -21,7 +21,10 @@ export function registerDashboard(app: App, context: ConsoleContext, session: Se
   app.get("/dashboard/events", ({ env }) => {
     const events = watch.open(env.sender);
     if (events === null) {
-      throw new Problem(503, "too many browser tabs show the dashboard, or the node is stopping");
+      throw new Problem(
+        503,
+        "cannot serve the dashboard: it is open in too many tabs, or the node is stopping",
+      );
     }
     return new Response(events, {
       headers: { "content-type": "text/event-stream", "cache-control": "no-store" },

@@ -83,7 +83,7 @@ function keyPairFiles(config: BrokerConfig, id: string): KeyPairTexts {
   const pathIn = (name: string) => {
     const ownName = name.replace(".ID.", `.${id}.`);
     const path = config.statics.get(ownName)?.text ?? "";
-    if (path === "") throw new UsageError(`${ownName}: is not set; expected the path of a PEM file`);
+    if (path === "") throw new UsageError(`${ownName} is not set; expected the path of a PEM file`);
     return path;
   };
   return {

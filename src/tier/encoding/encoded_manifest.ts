@@ -58,7 +58,11 @@ export function plainManifest(bytes: Uint8Array): { plain: Uint8Array; encoding:
 
 function encryptionIn(fields: ManifestFields): SegmentEncoding["encryption"] {
   const aad = fromBase64(String(fields.value("aad")));
-  if (aad === null) throw new DecodeError("cannot read manifest: the aad is not Base64");
+  if (aad === null) {
+    throw new DecodeError(
+      "cannot read manifest: its field aad (additional authenticated data) is not Base64",
+    );
+  }
   return { dataKey: String(fields.value("dataKey")), aad };
 }
 

@@ -84,7 +84,7 @@ export class GroupedStream<K, V> {
   windowedBy(windows: Windows): SessionWindowedStream<K, V> | WindowedStream<K, V> {
     if (!["time", "sliding", "session"].includes(windows?.kind)) {
       throw new UsageError(
-        "windowedBy: expected the result of tumbling, hopping, sliding, session or unlimited",
+        "windowedBy: expected windows from tumbling(), hopping(), sliding(), session() or unlimited()",
       );
     }
     const placed = this.#partitioned();

@@ -114,7 +114,7 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
         .filter((key) => stored.objects.segments.get(key)?.[INDEXES] === undefined);
       if (lacking !== undefined) {
         throw new UsageError(
-          `the index object ${lacking}${INDEXES} is missing; start the node, which rebuilds the object, and stop it again`,
+          `the index object ${lacking}${INDEXES} is missing; to rebuild it, start the node and stop the node again`,
         );
       }
       partitions.push(stored);
