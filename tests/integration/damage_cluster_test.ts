@@ -106,6 +106,7 @@ Deno.test("damage: a replica gets back whatever it lost while it was stopped", a
   await cluster.start(2);
   await cluster.start(3);
   for (const topic of Object.keys(damages)) await assertWhole(cluster, topic, [2, 3]);
+  await eventually(() => assert.match(cluster.node(2).stderr, /log last-0 has its missing end again/));
   assert.doesNotMatch(cluster.node(2).stderr, /records are lost/);
   assert.doesNotMatch(cluster.node(3).stderr, /truncat(ed|ing) a log/);
 });

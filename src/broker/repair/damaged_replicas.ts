@@ -170,7 +170,7 @@ export class DamagedReplicas {
       if (log.offline !== null) return await this.#reopen(partition, care);
       if (partition.awaitsEndCheck) await this.#endChecks.run(() => checkEnd(others, partition));
       if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition));
-      if (!log.isShort) log.integrity.expectedEnd = 0;
+      if (!log.isShort && log.integrity.expectedEnd > 0) endShortage(log);
       if (!log.isBusy) await log.saveInventory();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -220,6 +220,13 @@ function leaveToStore(log: PartitionLog): void {
     log.integrity.within({ from: segment.baseOffset, to: log.endOf(segment) }, "missing").length > 0
   );
   if (last !== undefined && !log.isBusy) log.giveUpCopied?.(Math.min(log.copiedTo, log.endOf(last)));
+}
+
+/** Called when a log has reached its expected end again. */
+function endShortage({ integrity, context, name }: PartitionLog): void {
+  integrity.expectedEnd = 0;
+  if (integrity.isLossAccepted || integrity.needsRepair) return;
+  context.report({ kind: "repaired", log: name, message: `log ${name} has its missing end again` });
 }
 
 /** The offsets that a log lacks, ascending. */

@@ -132,7 +132,8 @@ function records(dirs: readonly LogDirDescription[]): Finding[] {
         check: `records of ${topic}-${partition}`,
         detail: isLost
           ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; ${command} accepts the loss`
-          : `broker ${brokerId} is missing ${offsets} and is waiting for a copy; start all brokers, or ` +
+          : `broker ${brokerId} is missing ${offsets} and is waiting for a copy; at the end of a log, more may be ` +
+            "missing. Start all brokers, or " +
             `accept the loss with ${command}`,
       };
     })

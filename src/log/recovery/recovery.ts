@@ -141,7 +141,7 @@ export function* recoverSegments(
   const summary = `recovered ${name} from offset ${recoveryPoint}: verified ${scannedBytes} bytes, ` +
     (reason === null
       ? "nothing was truncated"
-      : `truncated ${cutBytes} bytes and ${segmentsRemoved} segments after offset ${nextOffset} ` +
+      : `truncated ${cutBytes} bytes and ${segmentsRemoved} segments from offset ${nextOffset} on ` +
         `(${reason})${cut.place}`);
   context.report({
     kind: "recovered",
