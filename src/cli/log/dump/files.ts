@@ -17,7 +17,7 @@ import type { DumpPrinter, EntryFields } from "./printer.ts";
 export interface DumpedEntries {
   readonly text: string;
   /** A description of the file's corruption; null if the file is valid. */
-  readonly problem: string | null;
+  readonly problem: { readonly what: string; readonly position?: number } | null;
   /** A remark that is not an error. */
   readonly note: string | null;
 }
@@ -47,7 +47,7 @@ function dumpIndex<Entry>(
 ): DumpedEntries {
   return {
     text: entries.map((entry) => printer.entry(type, entry as EntryFields)).join(""),
-    problem: damage === null ? null : `at byte ${damage.position}: ${damage.what}`,
+    problem: damage,
     note: unusedBytes === 0 ? null : `${withCommas(unusedBytes)} bytes at the end are not used yet`,
   };
 }
@@ -56,7 +56,7 @@ function orProblem(dump: () => string[]): DumpedEntries {
   try {
     return { text: dump().join(""), problem: null, note: null };
   } catch (error) {
-    if (error instanceof DecodeError) return { text: "", problem: messageOf(error), note: null };
+    if (error instanceof DecodeError) return { text: "", problem: { what: messageOf(error) }, note: null };
     throw error;
   }
 }

@@ -63,7 +63,7 @@ class Dump {
       this.#output.add(text);
       await this.#output.flush();
       if (note !== null) await sayLine(this.#context, `${file.path}: ${note}`);
-      if (problem !== null) await this.#problem(file, problem);
+      if (problem !== null) await this.#problem(file, problem.what, problem.position);
     }
     await this.#output.flush();
   }
@@ -77,17 +77,18 @@ class Dump {
         decoder: await decoderFor(decode, decodedAs(file)),
         batchesOnly,
         from,
-        onProblem: (position, what) => this.#problem(file, `at byte ${position}: ${what}`),
+        onProblem: (position, what) => this.#problem(file, what, position),
       });
     } finally {
       opened.close();
     }
   }
 
-  #problem({ path }: KnownFile, what: string): Promise<void> {
+  #problem({ path }: KnownFile, what: string, position?: number): Promise<void> {
     this.isSound = false;
     const style = styleFor(this.#context.process.stderr, this.#context.process);
-    return say(this.#context, `${path}: ${style.red("damaged")} ${what}\n`);
+    const at = position === undefined ? "" : ` at byte ${position}`;
+    return say(this.#context, `${path}: ${style.red("damaged")}${at}: ${what}\n`);
   }
 }
 
