@@ -80,7 +80,7 @@ cluster("one controller that is left brings the cluster back when the others are
   const recover = (...words: string[]) => runCommand(["cluster", "recover", nodes.node(3).dataDir, ...words]);
   assert.match((await recover("--lost", "1,2")).stderr, /stop it first/);
   await nodes.kill(3);
-  assert.match((await recover("--lost", "1,2")).stderr, /controller 1 is not lost/);
+  assert.match((await recover("--lost", "1,2")).stderr, /controller 1 seems to be running/);
   await nodes.kill(1);
   // A busy machine may need longer, but not each time.
   await eventually(async () => {

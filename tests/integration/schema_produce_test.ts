@@ -217,7 +217,7 @@ Deno.test("cli produce, consume: the rights on a topic are enough for its schema
   await done("admin", "schema register secret-value - --type avro", `"string"`);
   assert.match(
     (await run("user", "produce t --schema secret-value", `"a"`)).stderr,
-    /needs DESCRIBE on the topic "secret"/,
+    /requires DESCRIBE on the topic "secret"/,
   );
   await done("admin", "produce t --schema secret-value", `"a"`);
   const hidden = await run("user", "consume t --from -1 --exit");

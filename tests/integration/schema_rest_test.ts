@@ -71,7 +71,7 @@ Deno.test("rest: what has no schema is answered as bytes, with the reason where 
     }"key":null,"value":"\\u0000\\u0000\\u0000\\u0000\\t\\u0001","headers":[],"valueProblem":"schema ` +
       "9: the registry has no such schema, or this user is not authorized to see " +
       `it"},${place(2)}"key":null,"valueBase64":"AAAAAAH/","headers":[],"valueProblem":"schema 1: id: ` +
-      'read 1 bytes: only 0 remain"}],"nextOffset":3,"startOffset":0,"endOffset":3}\n',
+      'cannot read 1 bytes: only 0 remain"}],"nextOffset":3,"startOffset":0,"endOffset":3}\n',
   );
 });
 

@@ -105,7 +105,9 @@ Deno.test("an empty changelog that was created beforehand is used, with a warnin
   await cluster.topic(name, { allowAutoCreate: true });
   const app = await counting(cluster, id);
   await app.counts([1]);
-  assert.deepEqual(app.warnings, [`retention may delete rows of a store from its changelog "${name}"`]);
+  assert.deepEqual(app.warnings, [
+    `a store may lose rows, because retention deletes records from its changelog "${name}"`,
+  ]);
 });
 
 Deno.test("a trimmed changelog is refused until its loss is accepted", async () => {
