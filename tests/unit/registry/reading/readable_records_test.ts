@@ -151,7 +151,7 @@ Deno.test("a record is shown as far as it can be, with the reason", async () => 
   assert.deepEqual(await world({ schema }).show([withId(1, 2, 2, 0xff), withId(1, 0, 0), withId(1, 2, 8)]), [
     `{"a":"\ufffd"}!schema 1: a: the text is not UTF-8`,
     '{"a":null}!schema 1: 1 unexpected bytes after the value',
-    "!schema 1: a: read 4 bytes: only 0 remain",
+    "!schema 1: a: cannot read 4 bytes: only 0 remain",
   ]);
   const json = schemaOf(`{"properties":{"a":{"type":"string"}}}`, "JSON");
   assert.deepEqual(await world({ schema: json }).show([withId(1, ...encodeUtf8(`{"a": 1}`))]), [
