@@ -102,13 +102,16 @@ async function runOnce(args: readonly string[], options: RunOptions = {}): Promi
 }
 
 /**
- * Tests that keep a processor busy, and run at a low priority. The others mostly wait, for other processes and for time
- * to pass. Fuzzers of a running broker are among those: at a low priority their broker would miss its timeouts.
+ * Tests that keep a processor busy. The others mostly wait, for other processes and for time to pass. Fuzzers of a
+ * running broker are among those.
  */
 const BUSY = /^tests\/(fuzz|golden|simulation|unit)\/(?!broker_test|request_limits_test)/;
 
+/** Busy tests run at a low priority, except unit tests: some of them have real timeouts, which they would miss. */
+const givesWay = (path: string) => !path.startsWith("tests/unit/");
+
 /** What the sources do on their own runtime; the executable, which may have another, is asked everything. */
-const OF_SOURCES = ["cli", "crash", "http", "log_directories", "produce", "protocol", "tail"]
+const OF_SOURCES = ["crash", "http", "log_directories", "produce", "protocol", "tail"]
   .map((name) => `tests/integration/${name}_test.ts`);
 
 /** Builds the executable that releases have, and runs its trial; its path, or null when that fails. */
@@ -196,7 +199,7 @@ export async function runTests(
   const { busy, waiting } = lotsOf(sourcePaths().filter((path) => path.endsWith("_test.ts")));
   const lot = (path: string, options: RunOptions): Lot => [[...args, path], options];
   return await runLots({
-    busy: busy.map((path) => lot(path, { givesWay: true })),
+    busy: busy.map((path) => lot(path, { givesWay: givesWay(path) })),
     waiting: [
       ...waiting.map((path) => lot(path, binary === undefined ? {} : { binary })),
       ...(binary === undefined ? [] : OF_SOURCES).map((path) => lot(path, {})),

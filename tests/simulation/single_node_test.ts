@@ -14,7 +14,8 @@ async function passes(options: RunOptions): Promise<void> {
   assert(finding === null, `${finding?.rule}: ${finding?.detail}\n${replay}`);
 }
 
-const SEEDS = 90;
+/** The gate has thirty minutes. `deno task simulate` runs more seeds. */
+const SEEDS = 45;
 const BATCH = 15;
 
 for (let from = 1; from <= SEEDS; from += BATCH) {
