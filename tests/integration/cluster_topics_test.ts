@@ -13,11 +13,6 @@ import { WireClient } from "../harness/wire.ts";
 const ROUNDS = 25;
 /** How long the controller waits for slow brokers. */
 const MAX_WAIT_MS = 100;
-/**
- * The controller waits until a broker has received a change. A broker that is short of processor time applies the change
- * in a later turn of its event loop, so a request can come in between.
- */
-const MAX_OVERTAKEN = 2;
 
 async function errorAt(client: WireClient, name: string): Promise<number> {
   const { topics } = await client.send(metadata, 12, { topics: [{ name }], allowAutoTopicCreation: false });
@@ -35,7 +30,6 @@ Deno.test("topics: every broker knows at once what any of them has created or de
     });
     assert.equal(created.topics[0]!.errorCode, ErrorCode.NONE);
   };
-  let overtaken = 0;
   /** All brokers answer with this error right after a change, unless that took so long that they were not waited for. */
   const knownAfter = async (change: () => Promise<unknown>, name: string, expected: number) => {
     const startMs = performance.now();
@@ -43,7 +37,7 @@ Deno.test("topics: every broker knows at once what any of them has created or de
     const isInTime = performance.now() - startMs < MAX_WAIT_MS;
     const seen = async () => (await Promise.all(clients.map((each) => errorAt(each, name)))).join();
     const wanted = clients.map(() => expected).join();
-    if (isInTime && await seen() !== wanted) overtaken++;
+    if (isInTime) assert.equal(await seen(), wanted);
     await becomes(seen, wanted);
   };
   // The controller waits for brokers that have told it what they know, which new voters may not have done yet.
@@ -57,5 +51,4 @@ Deno.test("topics: every broker knows at once what any of them has created or de
     await knownAfter(remove, name, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }
   for (const client of clients) client[Symbol.dispose]();
-  assert.ok(overtaken <= MAX_OVERTAKEN, `${overtaken} of ${2 * ROUNDS} changes were not known at once`);
 });

@@ -1,5 +1,5 @@
 /**
- * Waits until the live brokers have received a committed change. For example, after a client has created a topic, it
+ * Waits until the live brokers have applied a committed change. For example, after a client has created a topic, it
  * may ask any broker about that topic. A broker that lacks the change would respond that the topic does not exist.
  */
 
