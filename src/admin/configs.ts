@@ -84,6 +84,7 @@ function configOperations<Fields extends Shape>(kind: {
       tag: "Configs",
       summary: `Changes configs of ${noun}`,
       needs: [rights.ALTER_CONFIGS],
+      changesAccess: rights === ClusterRight,
       input: { ...fields, configs: configChanges },
       run: (cluster, input) => setConfigs(cluster, resourceOf(input), input.configs),
     }),

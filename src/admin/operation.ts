@@ -63,12 +63,21 @@ export interface OperationDefinition<Fields extends Shape, Output> {
    */
   readonly needs: readonly Right[];
   readonly input: Fields;
+  /** Whether REST accepts an empty body. By default, only if all input fields are in the path. */
+  readonly isBodyOptional?: boolean;
   /** Other names of input fields. */
   readonly aliases?: Readonly<Record<string, keyof Fields & string>>;
   /** The schema of the result. Omitted if the operation returns nothing. */
   readonly output?: Schema<Output>;
   /** Whether it creates its resource (status 201). */
   readonly creates?: boolean;
+  /**
+   * Declared by an operation whose work continues after it returns. Returns whether any such work has started (status
+   * 202).
+   */
+  hasStarted?(output: NoInfer<Output>): boolean;
+  /** Whether it changes users, quotas or broker configs. Such a change can give access to the cluster, or remove it. */
+  readonly changesAccess?: boolean;
   /** Whether this input only asks for a preview. */
   isDryRun?(input: ShapeOf<Fields>): boolean;
   /**

@@ -5,7 +5,9 @@ import * as connections from "./access/connections.ts";
 import * as explanations from "./access/explain.ts";
 import * as quotas from "./access/quotas.ts";
 import * as users from "./access/users.ts";
-import * as brokers from "./brokers.ts";
+import * as drain from "./cluster/drain.ts";
+import * as rebalance from "./cluster/rebalance.ts";
+import * as status from "./cluster/status.ts";
 import * as configs from "./configs.ts";
 import * as programs from "./programs.ts";
 import * as transactions from "./transactions.ts";
@@ -22,7 +24,9 @@ const files: readonly object[] = [
   groups,
   groupChanges,
   redrive,
-  brokers,
+  status,
+  rebalance,
+  drain,
   configs,
   users,
   acls,

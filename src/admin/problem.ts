@@ -1,13 +1,12 @@
-/** Errors as `application/problem+json` (RFC 9457), with Kafka's error code where there is one. */
+/** Converts errors to "problems" (RFC 9457): an HTTP status, a message, and Kafka's error code where there is one. */
 
-import { OperationError } from "../../admin/operation.ts";
-import { BrokerError, UnreachableError } from "../../client/errors.ts";
-import { DecodeError, UsageError } from "../../core/errors.ts";
-import { NetworkError } from "../../platform/network/network.ts";
-import { jsonText } from "../json.ts";
-import { ErrorCode, errorInfo, type ErrorName } from "../../protocol/error_codes.ts";
+import { OperationError } from "./operation.ts";
+import { BrokerError, UnreachableError } from "../client/errors.ts";
+import { DecodeError, UsageError } from "../core/errors.ts";
+import { NetworkError } from "../platform/network/network.ts";
+import { ErrorCode, errorInfo, type ErrorName } from "../protocol/error_codes.ts";
 import type { problemSchema } from "./problem_schema.ts";
-import type { Infer } from "../../admin/schema.ts";
+import type { Infer } from "./schema.ts";
 
 /** The HTTP status codes of error responses, with their titles. */
 export const statusTitles = {
@@ -29,8 +28,6 @@ export const statusTitles = {
   504: "Timed out",
 } as const;
 export type ProblemStatus = keyof typeof statusTitles;
-
-export const PROBLEM_TYPE = "application/problem+json";
 
 /** An invalid part of a request. */
 export interface FieldFault {
@@ -150,11 +147,6 @@ export function problemOf(error: unknown): Problem {
   return new Problem(500, "internal error in Sluice; see the server's log");
 }
 
-/** Rethrows an error that a route does not handle, so that the shared error handling turns it into a response. */
-export function leaveToGate(error: Error): never {
-  throw error;
-}
-
 /** Builds the JSON body of an error response. */
 export function problemBody(
   { status, message, facts }: Problem,
@@ -170,18 +162,4 @@ export function problemBody(
     ...(info === undefined ? {} : { error: info.name, errorCode: info.code, retriable: info.retriable }),
     ...(facts.faults === undefined ? {} : { faults: [...facts.faults] }),
   };
-}
-
-/** Builds the HTTP response for a problem. `instance` is the requested path. */
-export function problemResponse(problem: Problem, instance: string): Response {
-  const { status, facts } = problem;
-  const retryAfterS = facts.retryAfterS ?? (status === 503 || status === 429 ? 1 : undefined);
-  return new Response(jsonText(problemBody(problem, instance)), {
-    status,
-    headers: {
-      "content-type": PROBLEM_TYPE,
-      ...(retryAfterS === undefined ? {} : { "retry-after": String(retryAfterS) }),
-      ...facts.headers,
-    },
-  });
 }

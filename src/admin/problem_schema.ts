@@ -1,6 +1,6 @@
 /** The schema of an error response in the OpenAPI document. */
 
-import { boolean, integer, list, named, optional, string, struct } from "../../admin/schema.ts";
+import { boolean, integer, list, named, optional, string, struct } from "./schema.ts";
 
 export const problemSchema = named(
   "Problem",

@@ -87,6 +87,7 @@ export class Cluster {
   /** A counter that rotates the list of brokers, and so selects the broker that is tried first. */
   #turn = 0;
   #closed = false;
+  #second: Cluster | null = null;
 
   constructor(options: ClusterOptions) {
     this.options = options;
@@ -97,6 +98,16 @@ export class Cluster {
   /** The brokers in the last metadata, by id. */
   get brokers(): ReadonlyMap<number, Address> {
     return this.#brokers;
+  }
+
+  /**
+   * A second client with its own connections, which is closed together with this one. Responses on a connection come in
+   * order, so a request that waits for an unreachable controller would delay all later requests of this client.
+   */
+  get forSlowRequests(): Cluster {
+    if (this.#closed) return this;
+    const bootstrap = [...this.options.bootstrap, ...this.#brokers.values()];
+    return this.#second ??= new Cluster({ ...this.options, bootstrap });
   }
 
   /** The cached metadata of a topic. */
@@ -256,6 +267,7 @@ export class Cluster {
   close(): void {
     this.#closed = true;
     this.#connections.closeAll();
+    this.#second?.close();
   }
 
   /**

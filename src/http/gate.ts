@@ -8,7 +8,8 @@ import type { Logger } from "../core/logger.ts";
 import type { App } from "./app.ts";
 import { pathOf } from "./origin/url.ts";
 import type { HttpLoad } from "./load.ts";
-import { Problem, problemOf, problemResponse } from "./rest/problem.ts";
+import { Problem, problemOf } from "../admin/problem.ts";
+import { problemResponse } from "./problem_response.ts";
 import { anybody, type SentHandler } from "./sender.ts";
 
 /** The loaders of the routes. Each loader is called when its routes are first needed. */
@@ -64,11 +65,10 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
   const answer: SentHandler = async (request, info) => {
     checkSize(request, limits);
     const app = loaded ?? await appFor(request);
-    const sentBy = { remote: info.remote, sender: info.sender ?? anybody };
-    if (request.method !== "HEAD") return await app.fetch(request, sentBy);
-    const { status, headers, body } = await app.fetch(
+    if (request.method !== "HEAD") return await app.answer(request, info);
+    const { status, headers, body } = await app.answer(
       new Request(request.url, { headers: request.headers }),
-      sentBy,
+      info,
     );
     // Cancels the body of the GET response, because a HEAD response has no body. A stream that stayed open would keep
     // its concurrency slot.

@@ -7,7 +7,7 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Clock } from "../platform/platform.ts";
 import { chunksOf, LongString, type Piece, sizeOf } from "./json.ts";
-import { Problem } from "./rest/problem.ts";
+import { Problem } from "../admin/problem.ts";
 
 /** Bodies and responses below this size in bytes are not limited. */
 export const FREE_BYTES = 65_536;

@@ -8,10 +8,9 @@ import type { HttpContext } from "./context.ts";
  * block other requests for the whole time.
  */
 const parts: readonly (() => Promise<unknown>)[] = [
-  () => import("hono"),
   () => import("./metrics/routes.ts"),
-  () => import("./rest/cluster/status.ts"),
-  () => import("./rest/cluster/rebalance.ts"),
+  () => import("../admin/cluster/status.ts"),
+  () => import("../admin/cluster/rebalance.ts"),
   () => import("../admin/topics/describe.ts"),
   () => import("../admin/topics/change.ts"),
   () => import("../admin/groups/describe.ts"),
@@ -23,7 +22,7 @@ const parts: readonly (() => Promise<unknown>)[] = [
   () => import("./rest/records/write/produce.ts"),
   () => import("./rest/records/stream.ts"),
   () => import("./rest/index.ts"),
-  () => import("./registry/index.ts"),
+  () => import("./registry/server.ts"),
   () => import("./dashboard/sampling/sampler.ts"),
   () => import("./dashboard/index.ts"),
 ];
@@ -35,10 +34,5 @@ export async function loadApp(context: HttpContext): Promise<App> {
     await timers.yield();
   }
   const { createApp } = await import("./app.ts");
-  const app = createApp(context);
-  await timers.yield();
-  // Warms up the router, because its first match compiles the regular expressions of all routes.
-  app.router.match("GET", "/");
-  await timers.yield();
-  return app;
+  return createApp(context);
 }

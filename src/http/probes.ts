@@ -3,21 +3,22 @@
  * a node starts. A node that gets no other HTTP requests never loads REST and the dashboard.
  */
 
-import { Hono } from "hono";
-import type { App, HttpEnv } from "./app.ts";
+import { Problem } from "../admin/problem.ts";
+import type { App } from "./app.ts";
 import type { HttpContext } from "./context.ts";
-import { registerHealth } from "./health/routes.ts";
-import { registerMetrics } from "./metrics/routes.ts";
-import { leaveToGate, Problem } from "./rest/problem.ts";
+import { healthEndpoints } from "./health/routes.ts";
+import { openMetrics } from "./metrics/routes.ts";
+import { type Endpoint, routerOf, withContext } from "./router.ts";
 
-/** The routes of health and metrics. */
+/** The endpoints of health and metrics. */
+export function openProbes(context: HttpContext): Endpoint[] {
+  return [...withContext(healthEndpoints, context), ...openMetrics(context)];
+}
+
+/** An app that serves only health and metrics. */
 export function createProbes(context: HttpContext): App {
-  const app: App = new Hono<HttpEnv>();
-  registerHealth(app, context);
-  registerMetrics(app, context);
-  app.onError(leaveToGate);
-  app.notFound(() => {
+  const answer = routerOf(openProbes(context), () => {
     throw new Problem(404, "not found; expected /metrics, /health, /health/live or /health/ready");
   });
-  return app;
+  return { answer };
 }

@@ -1,4 +1,62 @@
-/** Finds the route of a request. Routing and the permission check both use this code, so they cannot disagree. */
+/**
+ * The router of all HTTP servers: nodes, the schema registry, `sluice dashboard` and `sluice demo`. The permission
+ * check matches requests with the same code and the same declarations, so it cannot disagree with the router.
+ */
+
+import { Problem } from "../admin/problem.ts";
+import type { Right } from "../security/acl/rights.ts";
+import { pathOf } from "./origin/url.ts";
+import { anybody, type Sender, type SentHandler } from "./sender.ts";
+
+/** A request that matched an endpoint. */
+export interface Call {
+  readonly request: Request;
+  /** The decoded parameters of the endpoint's path. */
+  readonly params: Readonly<Record<string, string>>;
+  readonly sender: Sender;
+}
+
+/** One method and path, with its permissions and its handler. `Context` holds the handler's dependencies. */
+export interface Endpoint<Context = void> extends Routed {
+  /** The permissions that a sender needs when login is enabled. */
+  readonly needs: readonly Right[];
+  /** If set, DESCRIBE on any one topic is accepted instead of `needs`. The handler then filters its response. */
+  readonly orAnyTopic?: true;
+  answer(call: Call, context: Context): Response | Promise<Response>;
+}
+
+/** Declares a GET endpoint. */
+export function get<Context>(
+  path: string,
+  needs: readonly Right[],
+  answer: Endpoint<Context>["answer"],
+): Endpoint<Context> {
+  return { method: "GET", path, needs, answer };
+}
+
+/** Supplies endpoints with their context, so that a router can call them. */
+export function withContext<Context>(endpoints: readonly Endpoint<Context>[], context: Context): Endpoint[] {
+  return endpoints.map((endpoint) => ({ ...endpoint, answer: (call) => endpoint.answer(call, context) }));
+}
+
+/**
+ * Returns a handler that passes each request to its endpoint, or to `otherwise` if no endpoint has its path. The
+ * handler throws a {@link Problem} for an unsupported method.
+ */
+export function routerOf(
+  endpoints: readonly Endpoint[],
+  otherwise: (request: Request, sender: Sender) => Response | Promise<Response>,
+): SentHandler {
+  const match = matcherOf(endpoints);
+  return (request, { sender = anybody }) => {
+    const found = match(request.method, pathOf(request.url));
+    if (found === null) return otherwise(request, sender);
+    const { entry, params, methods } = found;
+    if (entry !== null) return entry.answer({ request, params, sender });
+    const detail = `the method ${request.method} is not supported here; expected ${methods.join(" or ")}`;
+    throw new Problem(405, detail, { headers: { allow: methods.join(", ") } });
+  };
+}
 
 /** An entry with a path such as `/topics/{topic}`. */
 interface Routed {
@@ -6,7 +64,7 @@ interface Routed {
   readonly path: string;
 }
 
-export interface Match<Entry> {
+interface Match<Entry> {
   /** The matching route; null if the path exists but does not support this method. */
   readonly entry: Entry | null;
   /** The decoded parameters of the entry's path. */

@@ -74,6 +74,22 @@ async function topics(ask: Operator): Promise<void> {
   await ask.refused(404, "POST", "/topics/ops/trim", { before: "latest", partitions: [2] });
 }
 
+async function cluster(ask: Operator): Promise<void> {
+  const { brokers, quorum, totals, reassignments } = await ask.done("GET", "/cluster/status");
+  assert.deepEqual(brokers.map(({ id, state }: Body) => [id, state]), [[1, "alive"]]);
+  assert.deepEqual([quorum.leaderId, totals.offline, reassignments], [1, 0, []]);
+  assert.equal(brokers[0].replicas, totals.replicas);
+  assert.deepEqual(await ask.done("GET", "/admin/assignment-plan"), { moves: [] });
+  assert.deepEqual(await ask.done("POST", "/admin/rebalance", {}), { dryRun: false, moves: [] });
+  const { moves } = await ask.done("POST", "/admin/rebalance", {
+    moves: [{ topic: "ops", partition: 0, to: [1] }, { topic: "ops", partition: 1, to: [77] }],
+  });
+  assert.deepEqual(moves.map(({ problem }: Body) => problem?.error), [
+    undefined,
+    "INVALID_REPLICA_ASSIGNMENT",
+  ]);
+}
+
 async function groups(ask: Operator): Promise<void> {
   const group = "/consumer-groups/ops-group";
   await ask.done("POST", `${group}/reset`, { to: "6", topics: [{ topic: "ops", partitions: [0] }] });
@@ -215,6 +231,7 @@ export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<
   for (
     const step of [
       topics,
+      cluster,
       groups,
       shareGroups,
       configs,

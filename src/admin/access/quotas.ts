@@ -70,6 +70,7 @@ export const listQuotas = operation({
 export const setQuota = operation({
   name: "setQuota",
   route: "PATCH /quotas",
+  changesAccess: true,
   tag: "Access",
   summary: "Sets limits of a user, client id or address",
   needs: [ClusterRight.ALTER_CONFIGS],
@@ -87,6 +88,7 @@ export const setQuota = operation({
 export const removeQuota = operation({
   name: "removeQuota",
   route: "DELETE /quotas",
+  changesAccess: true,
   tag: "Access",
   summary: "Removes limits of a user, client id or address",
   needs: [ClusterRight.ALTER_CONFIGS],

@@ -62,6 +62,7 @@ export const listUsers = operation({
 export const createUser = operation({
   name: "createUser",
   route: "POST /users/{user}",
+  changesAccess: true,
   tag: "Access",
   summary: "Creates a user",
   needs: [ClusterRight.ALTER],
@@ -75,6 +76,7 @@ export const createUser = operation({
 export const setPassword = operation({
   name: "setPassword",
   route: "PATCH /users/{user}",
+  changesAccess: true,
   tag: "Access",
   summary: "Changes the password of a user",
   needs: [ClusterRight.ALTER],
@@ -88,6 +90,7 @@ export const setPassword = operation({
 export const deleteUser = operation({
   name: "deleteUser",
   route: "DELETE /users/{user}",
+  changesAccess: true,
   tag: "Access",
   summary: "Deletes a user",
   description: "The user's ACLs and quotas stay.",

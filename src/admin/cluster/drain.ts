@@ -1,13 +1,13 @@
 /** The operation that drains a broker. */
 
-import { type BalanceFacts, balanceFacts } from "../client/admin/moves/balance_input.ts";
-import { cordonBroker } from "../client/admin/brokers.ts";
-import { alterReassignments } from "../client/admin/moves/reassignments.ts";
-import { mustSucceed } from "../client/errors.ts";
-import { type BalancePartition, type PartitionMove, planDrain } from "../placement/balance_plan.ts";
-import { ClusterRight, TopicRight } from "../security/acl/rights.ts";
-import { brokerId, partitionIndex } from "./fields.ts";
-import { operation, OperationError } from "./operation.ts";
+import { type BalanceFacts, balanceFacts } from "../../client/admin/moves/balance_input.ts";
+import { cordonBroker } from "../../client/admin/brokers.ts";
+import { alterReassignments } from "../../client/admin/moves/reassignments.ts";
+import { mustSucceed } from "../../client/errors.ts";
+import { type BalancePartition, type PartitionMove, planDrain } from "../../placement/balance_plan.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import { brokerId, partitionIndex } from "../fields.ts";
+import { operation, OperationError } from "../operation.ts";
 import {
   boolean,
   type Infer,
@@ -18,7 +18,7 @@ import {
   string,
   struct,
   withDefault,
-} from "./schema.ts";
+} from "../schema.ts";
 
 export const plannedMove = named(
   "PlannedMove",

@@ -1,20 +1,11 @@
-/** `GET /cluster/status`: the cluster at a glance. */
+/** The operation that describes the whole cluster: its brokers, its controllers and its health. */
 
-import type { ClusterOverview } from "../../../client/admin/overview.ts";
-import { ClusterRight, TopicRight } from "../../../security/acl/rights.ts";
-import { partitionIndex } from "../../../admin/fields.ts";
-import { route } from "../route.ts";
-import {
-  boolean,
-  integer,
-  list,
-  named,
-  nullable,
-  number,
-  oneOf,
-  string,
-  struct,
-} from "../../../admin/schema.ts";
+import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
+import { partitionIndex } from "../fields.ts";
+import { operation } from "../operation.ts";
+import { boolean, integer, list, named, nullable, number, oneOf, string, struct } from "../schema.ts";
 
 const time = (description: string) =>
   nullable(integer({ description: `${description} In Unix milliseconds; null for never.` }));
@@ -64,40 +55,42 @@ const reassignment = named(
   }),
 );
 
-export const clusterStatusRoute = route({
-  method: "GET",
-  path: "/cluster/status",
-  needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
-  operationId: "clusterStatus",
+/** The description that each client is collecting. Concurrent calls share it, because it takes many requests. */
+const inProgress = new WeakMap<Cluster, Promise<ClusterOverview>>();
+
+export const clusterStatus = operation({
+  name: "clusterStatus",
+  route: "GET /cluster/status",
   tag: "Cluster",
   summary: "Describes brokers, controllers, unhealthy partitions and running moves",
   description: "Values that a failing cluster does not return are null.",
-  success: {
-    status: 200,
-    description: "The cluster.",
-    schema: struct({
-      clusterId: string(),
-      quorum: nullable(struct({
-        leaderId: integer(),
-        leaderEpoch: integer(),
-        highWatermark: integer(),
-        replicas: list(quorumReplica),
-      })),
-      brokers: list(broker),
-      totals: struct({
-        topics: integer(),
-        partitions: integer(),
-        replicas: integer(),
-        underReplicated: integer(),
-        underMinIsr: integer(),
-        offline: integer(),
-        reassigning: integer(),
-      }),
-      reassignments: nullable(list(reassignment)),
+  needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
+  input: {},
+  output: struct({
+    clusterId: string(),
+    quorum: nullable(struct({
+      leaderId: integer(),
+      leaderEpoch: integer(),
+      highWatermark: integer(),
+      replicas: list(quorumReplica),
+    })),
+    brokers: list(broker),
+    totals: struct({
+      topics: integer(),
+      partitions: integer(),
+      replicas: integer(),
+      underReplicated: integer(),
+      underMinIsr: integer(),
+      offline: integer(),
+      reassigning: integer(),
     }),
-  },
-  async handle(_, rest) {
-    return { body: statusOf(await rest.overview()) };
+    reassignments: nullable(list(reassignment)),
+  }),
+  async run(cluster) {
+    const overview = inProgress.get(cluster) ??
+      describeOverview(cluster).finally(() => inProgress.delete(cluster));
+    inProgress.set(cluster, overview);
+    return statusOf(await overview);
   },
 });
 
@@ -128,7 +121,7 @@ function statusOf({ clusterId, quorum, brokers, totals, reassignments }: Cluster
 }
 
 /** Returns the fraction of a reassignment's data that has been copied, from 0 to 1; null if a size is unknown. */
-export function progressOf(
+function progressOf(
   leaderBytes: number | null,
   movedBytes: number | null,
   adding: number,

@@ -7,7 +7,7 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 import type { AccessFor } from "../../http/remote/logins.ts";
 import type { RemoteCluster } from "../../http/remote/server.ts";
 import type { RemoteAccess } from "../../http/remote/site.ts";
-import { Problem } from "../../http/rest/problem.ts";
+import { Problem } from "../../admin/problem.ts";
 import { RegistryError } from "../../registry/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import { clientSettings } from "../shared/connection/access.ts";

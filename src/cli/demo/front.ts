@@ -4,15 +4,16 @@
  * killed.
  */
 
-import { Hono } from "hono";
-import type { App, HttpEnv } from "../../http/app.ts";
-import { registerAssets } from "../../http/dashboard/index.ts";
+import { pageEndpoints } from "../../http/dashboard/index.ts";
+import { pathOf } from "../../http/origin/url.ts";
+import { type Endpoint, get, routerOf, withContext } from "../../http/router.ts";
 import type { DemoAction, DemoControl } from "../../http/demo.ts";
 import { OriginCheck } from "../../http/origin/origin_check.ts";
 import { jsonAnswer } from "../../http/json.ts";
-import { Problem, problemResponse } from "../../http/rest/problem.ts";
+import { Problem } from "../../admin/problem.ts";
+import { problemResponse } from "../../http/problem_response.ts";
 import { messageOf } from "../../core/errors.ts";
-import { type Http, isEventStream } from "../../platform/http.ts";
+import { type Http, type HttpHandler, isEventStream } from "../../platform/http.ts";
 import type { KeptNode } from "./kept_node.ts";
 
 const actions: readonly DemoAction[] = [
@@ -37,12 +38,27 @@ const HOP_HEADERS = [
   "content-length",
 ];
 
+/** The endpoints that list the nodes and simulate failures. */
+const demoEndpoints: readonly Endpoint<DemoControl>[] = [
+  get("/demo/nodes", [], (_, control) => jsonAnswer({ nodes: control.nodes() })),
+  {
+    method: "POST",
+    path: "/demo/nodes/{id}/{action}",
+    needs: [],
+    async answer({ params }, control) {
+      const action = actions.find((one) => one === params["action"]);
+      if (action === undefined) {
+        throw new Problem(404, `unknown action "${params["action"]}"; expected one of ${actions.join(", ")}`);
+      }
+      await control.run(Number(params["id"]), action).catch((error) => {
+        throw new Problem(409, messageOf(error));
+      });
+      return new Response(null, { status: 204 });
+    },
+  },
+];
+
 export class Front {
-  readonly app: App = new Hono<HttpEnv>();
-  /** Answers all requests. */
-  readonly answer = new OriginCheck({ names: () => [], origins: [] }).before((request, info) =>
-    this.app.fetch(request, info)
-  );
   readonly #http: Http;
   readonly #nodes: readonly KeptNode[];
   /** Functions that abort the open requests, by node. */
@@ -53,27 +69,22 @@ export class Front {
     this.#nodes = nodes;
   }
 
-  /** Registers the HTTP routes. The constructor cannot do this, because `control` itself depends on this `Front`. */
-  serve(control: DemoControl): void {
-    this.app.onError((error, { req }) => {
-      const problem = error instanceof Problem
-        ? error
-        : new Problem(503, messageOf(error), { retryAfterS: 1 });
-      return problemResponse(problem, req.path);
-    });
-    registerAssets(this.app, { demo: true });
-    this.app.get("/demo/nodes", () => jsonAnswer({ nodes: control.nodes() }));
-    this.app.post("/demo/nodes/:id/:action", async (c) => {
-      const action = actions.find((one) => one === c.req.param("action"));
-      if (action === undefined) {
-        throw new Problem(404, `unknown action "${c.req.param("action")}"`);
+  /** Creates the handler of all requests. */
+  handlerFor(control: DemoControl): HttpHandler {
+    const router = routerOf(
+      [...withContext(pageEndpoints, { demo: true }), ...withContext(demoEndpoints, control)],
+      (request) => this.#pass(request),
+    );
+    return new OriginCheck({ names: () => [], origins: [] }).before(async (request, info) => {
+      try {
+        return await router(request, info);
+      } catch (error) {
+        const problem = error instanceof Problem
+          ? error
+          : new Problem(503, messageOf(error), { retryAfterS: 1 });
+        return problemResponse(problem, pathOf(request.url));
       }
-      await control.run(Number(c.req.param("id")), action).catch((error) => {
-        throw new Problem(409, messageOf(error));
-      });
-      return c.body(null, 204);
     });
-    this.app.all("*", ({ req }) => this.#pass(req.raw));
   }
 
   /** Aborts the open requests at a node, so that their clients retry at another node. */

@@ -7,6 +7,7 @@ import { CommandError } from "../exit.ts";
 import { formatAddress, isLoopback } from "../../platform/network/address.ts";
 import type { DemoOptions } from "./command.ts";
 import { runDemoNode } from "./demo_node.ts";
+import type { HttpHandler } from "../../platform/http.ts";
 import { Front } from "./front.ts";
 import { Keeper } from "./keeper.ts";
 import { KeptNode } from "./kept_node.ts";
@@ -55,6 +56,7 @@ class Demo {
   readonly #context: CliContext;
   readonly #nodes: readonly KeptNode[];
   readonly #front: Front;
+  readonly #handler: HttpHandler;
   readonly #traffic: Traffic | null;
   #stopFront: (graceMs: number) => Promise<void> = () => Promise.resolve();
 
@@ -68,7 +70,7 @@ class Demo {
     this.#nodes = planNodes(options, directory, platform.network)
       .map((plan) => new KeptNode(plan, { process, platform, onLog }));
     this.#front = new Front(platform.http!, this.#nodes);
-    this.#front.serve(new Keeper(this.#nodes, (node) => this.#front.abandon(node)));
+    this.#handler = this.#front.handlerFor(new Keeper(this.#nodes, (node) => this.#front.abandon(node)));
     this.#traffic = options.idle
       ? null
       : new Traffic(platform, this.#nodes.map(({ client }) => client), Math.min(3, options.brokers));
@@ -98,7 +100,7 @@ class Demo {
 
   async #listen(http: Address): Promise<Address> {
     try {
-      const server = await this.#context.platform.http!.serve(http, this.#front.answer);
+      const server = await this.#context.platform.http!.serve(http, this.#handler);
       this.#stopFront = (graceMs) => server.stop(graceMs);
       return server.address;
     } catch (error) {

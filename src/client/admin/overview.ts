@@ -68,16 +68,8 @@ export interface ClusterOverview {
   readonly reassignments: readonly ReassignmentProgress[] | null;
 }
 
-/**
- * Collects the state of the whole cluster. If the cluster is broken and cannot provide a value, that value is null.
- *
- * For repeated calls, pass a separate `controllerClient`. Responses on a connection come in order, so a request that
- * waits for an unreachable controller delays all later requests.
- */
-export async function describeOverview(
-  cluster: Cluster,
-  controllerClient: Cluster = cluster,
-): Promise<ClusterOverview> {
+/** Collects the state of the whole cluster. If the cluster is broken and cannot provide a value, that value is null. */
+export async function describeOverview(cluster: Cluster): Promise<ClusterOverview> {
   const { timers } = cluster.options;
   const topics = await listTopics(cluster);
   // Yields to the event loop between requests. When this runs inside a node, responses arrive immediately, so other
@@ -96,8 +88,8 @@ export async function describeOverview(
   await timers.yield();
   // The controller requests come last, so that a missing controller does not delay the other requests.
   const [quorum, moves] = await Promise.all([
-    unlessRefused(cluster, describeQuorum(controllerClient)),
-    unlessRefused(cluster, listReassignments(controllerClient)),
+    unlessRefused(cluster, describeQuorum(cluster.forSlowRequests)),
+    unlessRefused(cluster, listReassignments(cluster.forSlowRequests)),
   ]);
   const sizes = replicasByBroker(dirs);
   const progress = moves?.map((one) => progressOf(one, topics, sizes)) ?? null;

@@ -3,23 +3,51 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { manualPages, pageNamed, readPage } from "../../manual/pages.ts";
-import type { App } from "../app.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
 import type { ConsoleContext } from "../context.ts";
 import { jsonAnswer } from "../json.ts";
-import { assetResponse, pageResponse } from "./assets.ts";
-import { anybody, type Sender } from "../sender.ts";
-import { Problem } from "../rest/problem.ts";
+import { type Endpoint, get, withContext } from "../router.ts";
+import type { Sender } from "../sender.ts";
+import { Problem } from "../../admin/problem.ts";
 import type { Session } from "./picture.ts";
 import { seriesFilter } from "./sight.ts";
 import { Watch } from "./watch.ts";
 
-/** Registers the pages of the dashboard. */
-export function registerDashboard(app: App, context: ConsoleContext, session: Session): void {
-  const watch = new Watch(context);
-  registerAssets(app, session);
-  app.get("/dashboard/history", ({ req, env }) => historyResponse(req.raw, context, env.sender));
-  app.get("/dashboard/events", ({ env }) => {
-    const events = watch.open(env.sender);
+/** Loads the static files on first use, because they are large and many nodes never serve them. */
+const assets = () => import("./assets.ts");
+
+/** Declares an endpoint that shows each user only the topics and groups that the user may describe. */
+function filtered<Context>(path: string, answer: Endpoint<Context>["answer"]): Endpoint<Context> {
+  return { ...get(path, [ClusterRight.DESCRIBE], answer), orAnyTopic: true };
+}
+
+/** The endpoints that need no cluster: the HTML page, its files, its session and the manual. */
+export const pageEndpoints: readonly Endpoint<Session>[] = [
+  filtered("/", async ({ request }) => (await assets()).pageResponse(request)),
+  get("/assets/{file}", [], async ({ request, params }) => {
+    const response = (await assets()).assetResponse(request, params["file"]!);
+    if (response === null) throw new Problem(404, "unknown file of the dashboard; reload the page");
+    return response;
+  }),
+  get("/dashboard/session", [], (_, session) => jsonAnswer(session)),
+  get("/dashboard/manual", [], () => jsonAnswer(manualPages.map(({ name, brief }) => ({ name, brief })))),
+  get("/dashboard/manual/{page}", [], async ({ params }) => {
+    const page = pageNamed(params["page"]!);
+    if (page === undefined) throw new Problem(404, "the manual has no such page");
+    return jsonAnswer(await readPage(page));
+  }),
+];
+
+/** The endpoints that show the cluster's activity. */
+export const activityEndpoints: readonly Endpoint<
+  { readonly context: ConsoleContext; readonly watch: Watch }
+>[] = [
+  filtered(
+    "/dashboard/history",
+    ({ request, sender }, { context }) => historyResponse(request, context, sender),
+  ),
+  filtered("/dashboard/events", ({ sender }, { watch }) => {
+    const events = watch.open(sender);
     if (events === null) {
       throw new Problem(
         503,
@@ -29,7 +57,15 @@ export function registerDashboard(app: App, context: ConsoleContext, session: Se
     return new Response(events, {
       headers: { "content-type": "text/event-stream", "cache-control": "no-store" },
     });
-  });
+  }),
+];
+
+/** All endpoints of the dashboard. */
+export function openDashboard(context: ConsoleContext, session: Session): Endpoint[] {
+  return [
+    ...withContext(pageEndpoints, session),
+    ...withContext(activityEndpoints, { context, watch: new Watch(context) }),
+  ];
 }
 
 const compress = promisify(gzip);
@@ -41,7 +77,7 @@ const compress = promisify(gzip);
 async function historyResponse(
   { headers }: Request,
   { past, load }: ConsoleContext,
-  sender: Sender = anybody,
+  sender: Sender,
 ): Promise<Response> {
   const { times, series } = past();
   const isVisible = seriesFilter(sender, Object.keys(series));
@@ -61,17 +97,4 @@ async function historyResponse(
  */
 function shortened(value: number): number {
   return Number.isInteger(value) || value > 1e6 ? Math.round(value) : Number(value.toPrecision(4));
-}
-
-/** Registers the routes of the page, its files and its session. */
-export function registerAssets(app: App, session: Session): void {
-  app.get("/", ({ req }) => pageResponse(req.raw));
-  app.get("/assets/:name", (c) => assetResponse(c.req.raw, c.req.param("name")) ?? c.notFound());
-  app.get("/dashboard/session", () => jsonAnswer(session));
-  app.get("/dashboard/manual", () => jsonAnswer(manualPages.map(({ name, brief }) => ({ name, brief }))));
-  app.get("/dashboard/manual/:page", async ({ req }) => {
-    const page = pageNamed(req.param("page"));
-    if (page === undefined) throw new Problem(404, "the manual has no such page");
-    return jsonAnswer(await readPage(page));
-  });
 }

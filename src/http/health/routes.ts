@@ -1,21 +1,20 @@
 /** /health, /health/live and /health/ready: for people, and directly usable as Kubernetes probes. */
 
-import type { App } from "../app.ts";
 import type { HttpContext } from "../context.ts";
 import { jsonAnswer } from "../json.ts";
+import { type Endpoint, get } from "../router.ts";
 
-/** Registers the health routes. */
-export function registerHealth(app: App, { health, node }: HttpContext): void {
-  app.get("/health/live", () => jsonAnswer({ status: "up" }));
-  app.get("/health/ready", () => {
+export const healthEndpoints: readonly Endpoint<HttpContext>[] = [
+  get("/health/live", [], () => jsonAnswer({ status: "up" })),
+  get("/health/ready", [], (_, { health }) => {
     const missing = health.checks().filter((one) => one.isNeededForReady && one.status === "down");
     const body = { status: missing.length === 0 ? "up" : "down", checks: missing };
     return jsonAnswer(body, missing.length === 0 ? 200 : 503);
-  });
-  app.get("/health", () => {
+  }),
+  get("/health", [], (_, { health, node }) => {
     const checks = health.checks();
     const isUp = checks.every((one) => one.status === "up");
     const body = { status: isUp ? "up" : "down", nodeId: node.id, version: node.version, checks };
     return jsonAnswer(body, isUp ? 200 : 503);
-  });
-}
+  }),
+];

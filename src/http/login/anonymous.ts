@@ -8,15 +8,13 @@ import { matchRoute } from "../rest/routes.ts";
 import type { SentHandler } from "../sender.ts";
 import { refusal } from "./answers.ts";
 
-const PROTECTED = ["/users/{user}", "/quotas", "/cluster/configs", "/brokers/{broker}/configs"];
 const REASON = "Changes of users, quotas and broker configs need a login, because all listeners need one. " +
   "Use the commands, or set http.login=true.";
 
 /** Refuses requests that change users, quotas or broker configs. */
 export function withoutAccessChanges(handler: SentHandler): SentHandler {
   return (request, info) => {
-    const { method, path } = matchRoute(request.method, pathOf(request.url))?.entry ?? {};
-    const isRefused = path !== undefined && method !== "GET" && PROTECTED.includes(path);
+    const isRefused = matchRoute(request.method, pathOf(request.url))?.entry?.changesAccess;
     return isRefused ? refusal(request, 403, REASON) : handler(request, info);
   };
 }

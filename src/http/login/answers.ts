@@ -1,7 +1,8 @@
 /** Helpers for the responses of HTTP authentication, to browsers and to programs. */
 
 import { pathOf } from "../origin/url.ts";
-import { Problem, problemResponse, type ProblemStatus } from "../rest/problem.ts";
+import { Problem, type ProblemStatus } from "../../admin/problem.ts";
+import { problemResponse } from "../problem_response.ts";
 
 /** Builds an error response that must not be cached. */
 export function refusal({ url }: Request, status: ProblemStatus, detail: string): Response {

@@ -12,7 +12,7 @@ import { refusal, relativePath, wantsPage } from "./answers.ts";
 import { type Need, needsOf } from "./needs.ts";
 import { refusalPage } from "./page.ts";
 import type { DigestOf } from "./sessions.ts";
-import { Problem } from "../rest/problem.ts";
+import { Problem } from "../../admin/problem.ts";
 import type { Sender, SentHandler } from "../sender.ts";
 import { pathOf } from "../origin/url.ts";
 

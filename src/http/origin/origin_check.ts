@@ -7,7 +7,8 @@
  */
 
 import type { HttpHandler } from "../../platform/http.ts";
-import { Problem, problemResponse } from "../rest/problem.ts";
+import { Problem } from "../../admin/problem.ts";
+import { problemResponse } from "../problem_response.ts";
 import { normalizedUrl, pathOf, withUrl } from "./url.ts";
 import { isHost, isOurHost, isPrivateHost } from "./host_names.ts";
 

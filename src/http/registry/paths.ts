@@ -1,6 +1,6 @@
 /** The paths of the schema registry: Confluent's paths, which clients append to their registry URL. */
 
-export const REGISTRY_PATHS = [
+const REGISTRY_PATHS = [
   "/subjects",
   "/schemas",
   "/config",

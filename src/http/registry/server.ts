@@ -9,11 +9,12 @@ import { SchemaError } from "../../schemas/schema.ts";
 import type { HttpContext } from "../context.ts";
 import { pathOf } from "../origin/url.ts";
 import { jsonTextSteps } from "../json.ts";
-import { type BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
-import { problemOf } from "../rest/problem.ts";
+import { BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
+import { problemOf } from "../../admin/problem.ts";
+import type { Call } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import { inContext } from "./context_path.ts";
-import { findRoute, type Match } from "./routes/routes.ts";
+import { matchRegistryRoute } from "./routes/routes.ts";
 
 /** The content types that are accepted and returned; the first is the default. */
 const TYPES = [
@@ -27,9 +28,10 @@ export class RegistryServer {
   readonly #http: HttpContext;
   readonly #bodies: BodyReader;
 
-  constructor(http: HttpContext, bodies: BodyReader) {
+  constructor(http: HttpContext) {
     this.#http = http;
-    this.#bodies = bodies;
+    this.#bodies = new BodyReader(http);
+    http.stopping.addEventListener("abort", () => this.#bodies.close());
   }
 
   async answer(request: Request, sender: Sender): Promise<Response> {
@@ -59,11 +61,11 @@ export class RegistryServer {
     // Collapses repeated slashes, because clients join paths from parts that may already contain slashes.
     const asked = pathOf(request.url).replace(/\/{2,}/g, "/");
     const { path, query } = inContext(asked, new URL(request.url).searchParams);
-    const found = findRoute(method, path);
+    const found = matchRegistryRoute(method, path.replace(/\/$/, ""));
     if (found === null) throw new RegistryError(404, "HTTP 404 Not Found");
-    if (!("answer" in found)) throw new RegistryError(405, "HTTP 405 Method Not Allowed");
+    if (found.entry === null) throw new RegistryError(405, "HTTP 405 Method Not Allowed");
     const registry = await this.#http.registry();
-    return await found.answer({
+    return await found.entry.answer({
       clusterId: this.#http.node.clusterId,
       registry,
       sender,
@@ -103,9 +105,9 @@ export class RegistryServer {
 /** Replaces an alias in the path parameters with the subject that it stands for. Applies only to `/subjects/` paths. */
 async function withoutAlias(
   path: string,
-  params: Match["params"],
+  params: Call["params"],
   registry: Registry,
-): Promise<Match["params"]> {
+): Promise<Call["params"]> {
   if (params["subject"] === undefined || !path.includes("/subjects/")) return params;
   const { state } = await registry.newest();
   return { ...params, subject: state.behind(subjectText(parseSubject(params["subject"]))) };

@@ -4,14 +4,13 @@ import { BrokerConfig } from "../../config/broker_config.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
 import type { Platform } from "../../platform/platform.ts";
-import type { App } from "../app.ts";
 import { gateOf, HttpCounters } from "../gate.ts";
 import { jsonAnswer } from "../json.ts";
 import { HttpLoad, limitsOf } from "../load.ts";
 import { Authenticator } from "../login/authenticator.ts";
 import { OriginCheck } from "../origin/origin_check.ts";
 import { pathOf, withUrl } from "../origin/url.ts";
-import { Problem } from "../rest/problem.ts";
+import { Problem } from "../../admin/problem.ts";
 import { matchRoute } from "../rest/routes.ts";
 import { anybody, type Sender } from "../sender.ts";
 import { type AccessFor, Logins } from "./logins.ts";
@@ -73,8 +72,7 @@ export class RemoteServer {
         ? this.#withLogin(name, access, { config, load, keepsHistory: false })
         : sharedEntrance(access, { config, load, keepsHistory: true }),
     ]));
-    const app = () =>
-      Promise.resolve({ fetch: (request, info) => this.#answer(request, info as HttpRequestInfo) } as App);
+    const app = () => Promise.resolve({ answer: this.#answer.bind(this) });
     const gate = gateOf({ probes: app, all: app }, { limits, logger, load, counters: new HttpCounters() });
     this.handler = new OriginCheck({ names: () => hostNames, origins: [], hostFlag: "--allow-host" }).before(
       gate,

@@ -1,24 +1,24 @@
 /** The dashboard and REST of `sluice dashboard` for one cluster and one login. */
 
-import { Hono } from "hono";
 import { isHidden } from "../../admin/topics/partitions.ts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { isFields } from "../../core/text/exact_json.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";
-import type { App, HttpEnv } from "../app.ts";
 import type { RemoteContext } from "../context.ts";
 import { HistoryRecorder } from "../dashboard/history/recorder.ts";
-import { registerDashboard } from "../dashboard/index.ts";
+import { openDashboard } from "../dashboard/index.ts";
 import type { Session } from "../dashboard/picture.ts";
 import { jsonAnswer } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { pathOf } from "../origin/url.ts";
 import { isRegistryPath } from "../registry/paths.ts";
 import { BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
-import { registerRest } from "../rest/index.ts";
-import { leaveToGate, Problem } from "../rest/problem.ts";
+import { openRest } from "../rest/index.ts";
+import { Problem } from "../../admin/problem.ts";
 import { notFound } from "../rest/serve.ts";
+import { routerOf } from "../router.ts";
+import type { SentHandler, SentInfo } from "../sender.ts";
 
 /** The schema registry of a remote cluster. */
 export interface RemoteRegistry {
@@ -47,7 +47,8 @@ export interface SiteOptions {
 type RemoteSession = Omit<NonNullable<Session["remote"]>, "hasRegistry">;
 
 export class Site {
-  readonly #app: App = new Hono<HttpEnv>();
+  readonly #router: SentHandler;
+  readonly #cluster: Cluster;
   readonly #stopping = new AbortController();
   readonly #registry: RemoteRegistry;
 
@@ -69,43 +70,45 @@ export class Site {
       () => [context.schemas, bodies, cluster].forEach((one) => one.close()),
     );
     this.#registry = registry;
-    const app = this.#app;
-    // Rejects the search for hanging transactions if the user cannot see all topics. The search skips hidden topics, so
-    // it would wrongly report that no transaction hangs.
-    app.use("/cluster/hanging-transactions/*", async (_, next) => {
-      // Ignores a failure of this check, because the route itself reports an unreachable cluster.
-      if (await isHidden(cluster, "__consumer_offsets").catch(() => false)) {
-        throw new Problem(403, "the search for hanging transactions needs READ on all topics");
-      }
-      await next();
-    });
-    registerRest(app, context);
-    registerDashboard(app, context, { demo: false });
-    app.all("*", async ({ req: { raw }, env }) => {
-      if (!isRegistryPath(pathOf(raw.url))) return notFound(raw);
-      const hasBody = raw.method === "POST" || raw.method === "PUT";
+    this.#cluster = cluster;
+    const endpoints = [...openRest(context).endpoints, ...openDashboard(context, { demo: false })];
+    this.#router = routerOf(endpoints, async (request, sender) => {
+      if (!isRegistryPath(pathOf(request.url))) return notFound(request);
+      const hasBody = request.method === "POST" || request.method === "PUT";
       // Requires JSON, because a page of another origin cannot send JSON without a preflight request (CORS).
-      if (hasBody && !contentTypeOf(raw).endsWith("json")) {
+      if (hasBody && !contentTypeOf(request).endsWith("json")) {
         throw new Problem(415, "unsupported content type; expected JSON");
       }
       const response = await this.#forward(
-        raw,
-        hasBody ? parseJson(await bodies.read(raw, config.get("http.max.body.bytes"))) : undefined,
+        request,
+        hasBody ? parseJson(await bodies.read(request, config.get("http.max.body.bytes"))) : undefined,
       );
-      if (response.ok && isRegistryChange(raw)) env.sender?.noteChange();
+      if (response.ok && isRegistryChange(request)) sender.noteChange();
       return response;
     });
-    app.onError(leaveToGate);
   }
 
-  async answer(request: Request, env: HttpEnv["Bindings"], session: RemoteSession): Promise<Response> {
-    if (pathOf(request.url) !== "/dashboard/session") return await this.#app.fetch(request, env);
+  async answer(request: Request, info: SentInfo, session: RemoteSession): Promise<Response> {
+    const path = pathOf(request.url);
+    if (path.startsWith("/cluster/hanging-transactions")) await this.#demandAllTopics();
+    if (path !== "/dashboard/session") return await this.#router(request, info);
     const remote = { ...session, hasRegistry: await this.#registry.exists() };
     return jsonAnswer({ demo: false, remote } satisfies Session);
   }
 
   close(): void {
     this.#stopping.abort();
+  }
+
+  /**
+   * Rejects the search for hanging transactions if the user cannot see all topics. The search skips hidden topics, so
+   * it would wrongly report that no transaction hangs.
+   */
+  async #demandAllTopics(): Promise<void> {
+    // Ignores a failure of this check, because the route itself reports an unreachable cluster.
+    if (await isHidden(this.#cluster, "__consumer_offsets").catch(() => false)) {
+      throw new Problem(403, "the search for hanging transactions needs READ on all topics");
+    }
   }
 
   async #forward({ method, url }: Request, body: unknown): Promise<Response> {

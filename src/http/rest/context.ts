@@ -4,12 +4,11 @@
  */
 
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
 import { Cluster } from "../../client/cluster.ts";
 import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
 import type { ConsoleContext } from "../context.ts";
 import type { Sender } from "../sender.ts";
-import { Problem } from "./problem.ts";
+import { Problem } from "../../admin/problem.ts";
 import { BodyReader } from "./body/body.ts";
 import { Seats } from "./groups/seats.ts";
 import { Limiter } from "./limiter.ts";
@@ -50,7 +49,6 @@ export class RestContext {
   #isStopping = false;
   #reading: Cluster | null = null;
   #grouping: Cluster | null = null;
-  #looking: Promise<ClusterOverview> | null = null;
 
   constructor(http: ConsoleContext) {
     this.http = http;
@@ -84,13 +82,6 @@ export class RestContext {
   /** Creates the converter that formats records for one user's request. */
   viewFor(sender: Sender, { format, keyAs, valueAs }: ViewChoice): RecordView {
     return new RecordView({ readable: this.#readable, sender, format, keyAs, valueAs });
-  }
-
-  /** Describes the whole cluster. Concurrent calls share one result. */
-  async overview(): Promise<ClusterOverview> {
-    this.#looking ??= this.alone((cluster) => describeOverview(this.reading, cluster))
-      .finally(() => this.#looking = null);
-    return await this.#looking;
   }
 
   /**

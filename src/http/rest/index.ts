@@ -1,32 +1,38 @@
 /** The REST interface: topics, records, consumer groups and the cluster as resources, described at /openapi.json. */
 
 import { VERSION } from "../../core/version.ts";
+import { lazily } from "../../core/work/lazily.ts";
 import type { App } from "../app.ts";
 import type { ConsoleContext } from "../context.ts";
 import { jsonText } from "../json.ts";
 import { RestContext } from "./context.ts";
 import { openApiOf } from "./openapi.ts";
 import { quickProduce } from "./records/write/quick_produce.ts";
-import { pathOf } from "../origin/url.ts";
-import { matchRoute, routes } from "./routes.ts";
-import { otherMethod, RouteServer } from "./serve.ts";
+import { type Endpoint, get, withContext } from "../router.ts";
+import { routes } from "./routes.ts";
+import { RouteServer } from "./serve.ts";
 
-/**
- * Registers the routes of the REST interface. Returns a fast-path handler for produce requests, which are the most
- * frequent.
- */
-export function registerRest(app: App, context: ConsoleContext): NonNullable<App["quick"]> {
+const openApiText = lazily(() => Promise.resolve(jsonText(openApiOf(routes, { version: VERSION }))));
+
+export const restEndpoints: readonly Endpoint<RestContext>[] = [
+  ...routes.map((route): Endpoint<RestContext> => ({
+    method: route.method,
+    path: route.path,
+    needs: route.needs,
+    answer: ({ request, params, sender }, rest) =>
+      new RouteServer(route, rest).answer(request, params, sender),
+  })),
+  get(
+    "/openapi.json",
+    [],
+    async () => new Response(await openApiText(), { headers: { "content-type": "application/json" } }),
+  ),
+];
+
+/** Creates the endpoints of the REST interface, and a fast path for produce requests, which are the most frequent. */
+export function openRest(
+  context: ConsoleContext,
+): { endpoints: Endpoint[]; quick: NonNullable<App["quick"]> } {
   const rest = new RestContext(context);
-  app.use(async ({ req, env }, next) => {
-    const match = matchRoute(req.method, pathOf(req.url));
-    if (match === null) return await next();
-    if (match.entry === null) return otherMethod(req.raw, match.methods);
-    return await new RouteServer(match.entry, rest).answer(req.raw, match.params, env.sender);
-  });
-  let document: string | undefined;
-  app.get("/openapi.json", () => {
-    document ??= jsonText(openApiOf(routes, { version: VERSION }));
-    return new Response(document, { headers: { "content-type": "application/json" } });
-  });
-  return quickProduce(rest);
+  return { endpoints: withContext(restEndpoints, rest), quick: quickProduce(rest) };
 }

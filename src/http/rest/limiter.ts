@@ -1,6 +1,6 @@
 /** Limits the number of concurrent operations. */
 
-import { Problem } from "./problem.ts";
+import { Problem } from "../../admin/problem.ts";
 
 export class Limiter {
   readonly #most: number;

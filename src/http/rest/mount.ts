@@ -24,23 +24,36 @@ export function mount(operation: AnyOperation): Route {
     ...description !== undefined && { description },
     params: Object.fromEntries(inPath.map((field) => [field, input[field]])),
     ...hasBody
-      ? { body: struct(others, { aliases }), isBodyOptional: Object.keys(others).length === 0 }
+      ? {
+        body: struct(others, { aliases }),
+        isBodyOptional: operation.isBodyOptional ?? Object.keys(others).length === 0,
+      }
       : { query: others },
     ...hasBody && operation.isDryRun && { isDryRun: operation.isDryRun },
+    ...operation.changesAccess && { changesAccess: true },
     success: successOf(operation),
     problems: method === "GET" ? [404, 422] : [404, 409, 422],
     async handle({ params, query, body, sender }, rest) {
       const given = { ...params, ...query, ...body };
       const result = await withClient(rest, waitsFor, (cluster) => operation.run(cluster, given, sender));
-      const isDryRun = operation.isDryRun?.(given) ?? false;
-      if (method !== "GET" && !isDryRun) sender.noteChange();
-      return { body: result, ...isDryRun && output !== undefined && { status: 200 } };
+      const isUnchanged = method === "GET" || operation.isDryRun?.(given) ||
+        operation.hasStarted?.(result) === false;
+      if (!isUnchanged) sender.noteChange();
+      return { body: result, ...isUnchanged && output !== undefined && { status: 200 } };
     },
   };
 }
 
-function successOf({ output, creates, isDryRun }: AnyOperation): Route["success"] {
+function successOf({ output, creates, isDryRun, hasStarted }: AnyOperation): Route["success"] {
   if (output === undefined) return { status: 204, description: "Done." };
+  if (hasStarted) {
+    return {
+      status: 202,
+      description: "Started.",
+      schema: output,
+      also: { 200: "A dry run, or nothing to do." },
+    };
+  }
   if (!creates) return { status: 200, description: "The result.", schema: output };
   return {
     status: 201,

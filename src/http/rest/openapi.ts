@@ -1,7 +1,8 @@
 /** The OpenAPI 3.1 document of the REST interface, generated from its routes. */
 
-import { PROBLEM_TYPE, type ProblemStatus, statusTitles } from "./problem.ts";
-import { problemSchema } from "./problem_schema.ts";
+import { type ProblemStatus, statusTitles } from "../../admin/problem.ts";
+import { PROBLEM_TYPE } from "../problem_response.ts";
+import { problemSchema } from "../../admin/problem_schema.ts";
 import type { Route } from "./route.ts";
 import {
   COMPONENT,

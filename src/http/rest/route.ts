@@ -2,7 +2,7 @@
 
 import type { Right } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
-import type { ProblemStatus } from "./problem.ts";
+import type { ProblemStatus } from "../../admin/problem.ts";
 import type { RestContext } from "./context.ts";
 import type { Schema, Shape, ShapeOf } from "../../admin/schema.ts";
 
@@ -47,6 +47,8 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   /** An empty body counts as an object without fields. */
   readonly isBodyOptional?: boolean;
   readonly rawBody?: RawBody;
+  /** See `changesAccess` of an operation. */
+  readonly changesAccess?: boolean;
   /** Whether this body only asks for a preview; omitted when the route has no dry run. */
   isDryRun?(body: NoInfer<B>): boolean;
   readonly success: {

@@ -4,10 +4,8 @@
  */
 
 import { operations } from "../../admin/operations.ts";
-import { matcherOf } from "./match.ts";
+import { matcherOf } from "../router.ts";
 import { mount } from "./mount.ts";
-import { assignmentPlanRoute, rebalanceRoute } from "./cluster/rebalance.ts";
-import { clusterStatusRoute } from "./cluster/status.ts";
 import { commitRoute, heartbeatRoute, leaveGroupRoute, registerMemberRoute } from "./groups/member_routes.ts";
 import { browseRoute } from "./records/browse.ts";
 import { consumeRoute } from "./records/consume.ts";
@@ -28,9 +26,6 @@ export const routes: readonly Route[] = [
   heartbeatRoute,
   leaveGroupRoute,
   commitRoute,
-  clusterStatusRoute,
-  assignmentPlanRoute,
-  rebalanceRoute,
   queryStoreRoute,
 ];
 

@@ -10,7 +10,8 @@ import { contentTypeOf, parseJson } from "./body/body.ts";
 import { anybody, type Sender } from "../sender.ts";
 import { MAX_BODY_BYTES } from "./context.ts";
 import type { RestContext } from "./context.ts";
-import { type FieldFault, Problem, problemOf, problemResponse } from "./problem.ts";
+import { type FieldFault, Problem, problemOf } from "../../admin/problem.ts";
+import { problemResponse } from "../problem_response.ts";
 import type { Reply, Route } from "./route.ts";
 import { InvalidValue, isOptional, sameName, type Schema, type Shape } from "../../admin/schema.ts";
 
@@ -175,13 +176,6 @@ async function responseOf(
     status,
     headers: NO_STORE,
   }, () => work.loop.timers.yield());
-}
-
-/** The response for a method that the path does not support. */
-export function otherMethod(request: Request, allowed: readonly string[]): Response {
-  const detail = `the method ${request.method} is not supported here; expected ${allowed.join(" or ")}`;
-  const problem = new Problem(405, detail, { headers: { allow: allowed.join(", ") } });
-  return problemResponse(problem, pathOf(request.url));
 }
 
 /** The response for an unknown path. */

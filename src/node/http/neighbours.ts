@@ -4,7 +4,8 @@
  */
 
 import { pathOf } from "../../http/origin/url.ts";
-import { Problem, problemOf, problemResponse } from "../../http/rest/problem.ts";
+import { Problem, problemOf } from "../../admin/problem.ts";
+import { problemResponse } from "../../http/problem_response.ts";
 import type { SentHandler } from "../../http/sender.ts";
 import { formatAddress } from "../../platform/network/address.ts";
 import type { Http, HttpHandler } from "../../platform/http.ts";

@@ -337,6 +337,139 @@ export interface Operations<Options> {
     readonly left: number;
   }>;
 
+  /** Describes brokers, controllers, unhealthy partitions and running moves. Values that a failing cluster does not return are null. */
+  clusterStatus(input?: Record<string, never>, options?: Options): Promise<{
+    readonly clusterId: string;
+    readonly quorum: {
+      readonly leaderId: number;
+      readonly leaderEpoch: number;
+      readonly highWatermark: number;
+      readonly replicas: ReadonlyArray<{
+        readonly id: number;
+        /** False for an observer. */
+        readonly isVoter: boolean;
+        readonly logEndOffset: number;
+        /** How many metadata records it is behind the leader. */
+        readonly lag: number;
+        /** When it last fetched. In Unix milliseconds; null for never. */
+        readonly lastFetchMs: number | null;
+        /** When it last had everything. In Unix milliseconds; null for never. */
+        readonly lastCaughtUpMs: number | null;
+        /** It was removed from the cluster, still runs, and waits to be admitted. */
+        readonly isRemoved: boolean;
+        readonly endpoint: {
+          readonly name: string;
+          readonly host: string;
+          readonly port: number;
+        } | null;
+      }>;
+    } | null;
+    readonly brokers: ReadonlyArray<{
+      readonly id: number;
+      readonly host: string;
+      readonly port: number;
+      readonly rack: string | null;
+      readonly state: "alive" | "fenced" | "draining" | "drained";
+      /** The number of partitions that it leads. */
+      readonly leaders: number;
+      /** The number of its replicas. */
+      readonly replicas: number;
+      /** The size of its replicas; null when it does not respond. */
+      readonly sizeBytes: number | null;
+      readonly lostDirectories: ReadonlyArray<string>;
+    }>;
+    readonly totals: {
+      readonly topics: number;
+      readonly partitions: number;
+      readonly replicas: number;
+      readonly underReplicated: number;
+      readonly underMinIsr: number;
+      readonly offline: number;
+      readonly reassigning: number;
+    };
+    readonly reassignments:
+      | ReadonlyArray<{
+        readonly topic: string;
+        /** The number of a partition, from 0. */
+        readonly partition: number;
+        readonly replicas: ReadonlyArray<number>;
+        readonly adding: ReadonlyArray<number>;
+        readonly removing: ReadonlyArray<number>;
+        /** The size of the leader's replica. */
+        readonly leaderBytes: number | null;
+        /** The total size of the new replicas. */
+        readonly movedBytes: number | null;
+        /** From 0 to 1. */
+        readonly progress: number | null;
+      }>
+      | null;
+  }>;
+
+  /** Plans the moves that balance the brokers. The plan has no moves when the brokers are balanced. */
+  assignmentPlan(input?: {
+    /** Change at most this many partitions; run it again for the rest. */
+    readonly maxMoves?: number;
+  }, options?: Options): Promise<{
+    readonly moves: ReadonlyArray<{
+      readonly topic: string;
+      /** The number of a partition, from 0. */
+      readonly partition: number;
+      /** The brokers that have the partition now. */
+      readonly from: ReadonlyArray<number>;
+      /** The new brokers, the preferred leader first. */
+      readonly to: ReadonlyArray<number>;
+      /** The size of one replica; null when it is unknown. */
+      readonly sizeBytes: number | null;
+    }>;
+  }>;
+
+  /** Begins to move partitions. Without `moves`, runs the current plan. A move that was rejected has a `problem`. `/cluster/status` shows the progress. */
+  rebalance(input?: {
+    /** Change at most this many partitions; run it again for the rest. */
+    readonly maxMoves?: number;
+    /** Explicit moves instead of the plan. */
+    readonly moves?: ReadonlyArray<{
+      /** The name of a topic. */
+      readonly topic: string;
+      /** The number of a partition, from 0. */
+      readonly partition: number;
+      /** The new brokers, the preferred leader first; null cancels a move. */
+      readonly to: ReadonlyArray<number> | null;
+    }>;
+    /** Only show the moves. */
+    readonly dryRun?: boolean;
+  }, options?: Options): Promise<{
+    readonly dryRun: boolean;
+    readonly moves: ReadonlyArray<{
+      readonly topic: string;
+      /** The number of a partition, from 0. */
+      readonly partition: number;
+      readonly to: ReadonlyArray<number> | null;
+      readonly problem?: {
+        /** `urn:kafka:error:NAME`, or `about:blank` when the error is not from a broker. */
+        readonly type: string;
+        readonly title: string;
+        /** The HTTP status. */
+        readonly status: number;
+        /** The action, the invalid value and the expected one. */
+        readonly detail: string;
+        /** The requested path. */
+        readonly instance?: string;
+        /** Kafka's name of the error. */
+        readonly error?: string;
+        /** Kafka's code of the error. */
+        readonly errorCode?: number;
+        /** Whether the same request may succeed later. */
+        readonly retriable?: boolean;
+        readonly faults?: ReadonlyArray<{
+          /** A JSON Pointer into the body, or the name of a parameter. */
+          readonly at: string;
+          readonly detail: string;
+        }>;
+      };
+    }>;
+  }>;
+
   /** Begins to move all replicas away from a broker. The broker gets no new replicas until its config `cordoned.log.dirs` is reset. `/cluster/status` shows the progress. */
   drainBroker(input: {
     /** The id of a broker. */

@@ -5,7 +5,7 @@ import { silentLogger } from "../../../src/core/logger.ts";
 import type { App } from "../../../src/http/app.ts";
 import type { HttpContext } from "../../../src/http/context.ts";
 import { createProbes } from "../../../src/http/probes.ts";
-import { Problem } from "../../../src/http/rest/problem.ts";
+import { Problem } from "../../../src/admin/problem.ts";
 import { fakeContext } from "./fake_context.ts";
 import { type Apps, gateOf, HttpCounters } from "../../../src/http/gate.ts";
 
@@ -20,7 +20,7 @@ const info = { remote: { host: "127.0.0.1", port: 1 } };
 const at = (path: string, init: RequestInit = {}) => new Request(`http://127.0.0.1:8080${path}`, init);
 
 function appOf(fetch: (request: Request) => Response | Promise<Response>): App {
-  return { fetch } as unknown as App;
+  return { answer: fetch };
 }
 
 function appsOf(fetch: (request: Request) => Response | Promise<Response>): Apps {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { HttpLoad } from "../../../src/http/load.ts";
-import { Problem } from "../../../src/http/rest/problem.ts";
+import { Problem } from "../../../src/admin/problem.ts";
 
 function newLoad() {
   const time = { nowMs: 0 };

@@ -1,6 +1,6 @@
 /** Moves all replicas away from a broker. */
 
-import { drainPlan } from "../../../admin/brokers.ts";
+import { drainPlan } from "../../../admin/cluster/drain.ts";
 import { type BalanceFacts, balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { cordonBroker } from "../../../client/admin/brokers.ts";
 import { listReassignments } from "../../../client/admin/moves/reassignments.ts";

@@ -1,5 +1,6 @@
 /** The routes of Confluent's schema registry. */
 
+import { matcherOf } from "../../router.ts";
 import type { RegistryRequest } from "../request.ts";
 import { VERSION } from "../../../core/version.ts";
 import * as schemas from "./schemas.ts";
@@ -7,14 +8,7 @@ import * as settings from "./settings.ts";
 import * as subjects from "./subjects.ts";
 
 /** The handler of a route. It returns a value to send as JSON, or a complete `Response`. */
-export type Answer = (request: RegistryRequest) => unknown;
-
-interface RegistryRoute {
-  readonly method: string;
-  /** The segments of the route's path. Segments in braces are named parameters. */
-  readonly parts: readonly string[];
-  readonly answer: Answer;
-}
+type Answer = (request: RegistryRequest) => unknown;
 
 const VERSIONS = "/subjects/{subject}/versions";
 
@@ -56,36 +50,10 @@ const table: readonly (readonly [string, Answer])[] = [
   ),
 ];
 
-const routes: readonly RegistryRoute[] = table.map(([name, answer]) => {
-  const [method, path] = name.split(" ") as [string, string];
-  return { method, parts: path.split("/"), answer };
-});
-
-/** The handler and the path parameters of the route that matches a request. */
-export interface Match {
-  readonly answer: Answer;
-  readonly params: Readonly<Record<string, string>>;
-}
-
-/**
- * Returns the route for a request. If the path exists but does not support the method, returns the supported methods.
- * Returns null for an unknown path.
- */
-export function findRoute(method: string, path: string): Match | readonly string[] | null {
-  const parts = path.replace(/(?<=.)\/$/, "").split("/").map(decodeURIComponent);
-  const found = routes.filter((one) => fits(one.parts, parts));
-  const route = found.find((one) => one.method === method);
-  if (route === undefined) return found.length === 0 ? null : found.map((one) => one.method);
-  const named = route.parts.flatMap((part, index) =>
-    part.startsWith("{") ? [[part.slice(1, -1), parts[index]!]] : []
-  );
-  return { answer: route.answer, params: Object.fromEntries(named) };
-}
-
-function fits(pattern: readonly string[], parts: readonly string[]): boolean {
-  return pattern.length === parts.length &&
-    pattern.every((part, index) => part.startsWith("{") || part === parts[index]);
-}
+export const matchRegistryRoute = matcherOf(table.map(([route, answer]) => {
+  const [method, path] = route.split(" ") as [string, string];
+  return { method, path, answer };
+}));
 
 /** Returns the cluster ids that Confluent's tools use as the scope of role bindings. */
 function getServerId({ clusterId }: RegistryRequest): object {

@@ -8,7 +8,7 @@ import { jsonSteps } from "../../../core/text/json_steps.ts";
 import { type Loop, runSteps } from "../../../core/work/runner.ts";
 import { encodingsOf, unpacked } from "./content_encoding.ts";
 import { FREE_BYTES, type HttpLoad } from "../../load.ts";
-import { Problem } from "../problem.ts";
+import { Problem } from "../../../admin/problem.ts";
 
 /** The timeout for receiving a request body, in milliseconds. */
 const SLOWEST_MS = 10_000;

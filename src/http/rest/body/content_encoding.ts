@@ -6,7 +6,7 @@ import { messageOf } from "../../../core/errors.ts";
 import type { Loop } from "../../../core/work/runner.ts";
 import { isTooLarge } from "../../../records/compression/codec.ts";
 import { decompressPayload } from "../../../records/compression/in_slices.ts";
-import { Problem } from "../problem.ts";
+import { Problem } from "../../../admin/problem.ts";
 
 type Unpack = (bytes: Uint8Array, options: zlib.ZlibOptions) => Promise<Uint8Array>;
 const gunzip: Unpack = promisify(zlib.gunzip);

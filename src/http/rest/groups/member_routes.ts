@@ -20,7 +20,7 @@ import { flatten } from "../../../client/group/topic_partitions.ts";
 import { GroupRight, TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";
 import { groupId, partitionIndex, topicName } from "../../../admin/fields.ts";
-import { Problem } from "../problem.ts";
+import { Problem } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import {
   boolean,

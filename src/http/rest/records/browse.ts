@@ -19,7 +19,7 @@ import {
 } from "../../../admin/schema.ts";
 import { sum } from "../../../core/collections/lists.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
-import { Problem } from "../problem.ts";
+import { Problem } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import { isolationParam, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";

@@ -7,7 +7,7 @@ import { mapSteps } from "../../../core/work/steps.ts";
 import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
 import { parseJson } from "../body/body.ts";
 import { MAX_BATCH_RECORDS } from "../context.ts";
-import { Problem } from "../problem.ts";
+import { Problem } from "../../../admin/problem.ts";
 import { InvalidValue, list, named, optional, struct } from "../../../admin/schema.ts";
 import { readValue } from "../serve.ts";
 import { type NewRecord, newRecord, recordOf } from "./record_json.ts";

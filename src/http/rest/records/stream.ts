@@ -17,7 +17,7 @@ import type { Timer } from "../../../platform/platform.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";
 import { positionOr, topicName } from "../../../admin/fields.ts";
-import { Problem, problemBody, problemOf } from "../problem.ts";
+import { Problem, problemBody, problemOf } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import { integer, optional, string } from "../../../admin/schema.ts";
 import { freshTopic } from "../../../admin/topics/partitions.ts";

@@ -8,7 +8,7 @@ import {
   queryStore,
 } from "../../../client/stream_queries.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
-import { Problem } from "../problem.ts";
+import { Problem } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import {
   anyJson,

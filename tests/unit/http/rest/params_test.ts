@@ -6,7 +6,7 @@ import { continuationOf, rangesOf } from "../../../../src/http/rest/records/brow
 import { parsePartitions } from "../../../../src/http/rest/records/partition_list.ts";
 import { idOfOffsets, offsetsOfId } from "../../../../src/http/rest/records/stream.ts";
 import { produceTarget } from "../../../../src/http/rest/records/write/quick_produce.ts";
-import { Problem } from "../../../../src/http/rest/problem.ts";
+import { Problem } from "../../../../src/admin/problem.ts";
 import { InvalidValue } from "../../../../src/admin/schema.ts";
 
 Deno.test("positions", () => {

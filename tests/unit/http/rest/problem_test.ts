@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { BrokerError, UnreachableError } from "../../../../src/client/errors.ts";
-import { Problem, problemOf, problemResponse, statusOfCode } from "../../../../src/http/rest/problem.ts";
+import { Problem, problemOf, statusOfCode } from "../../../../src/admin/problem.ts";
+import { problemResponse } from "../../../../src/http/problem_response.ts";
 import { NetworkError } from "../../../../src/platform/network/network.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 

@@ -5,8 +5,8 @@ import type { RecordResult } from "../../../../client/producer/options.ts";
 import { TopicRight } from "../../../../security/acl/rights.ts";
 import { contentTypeOf, parseLargeJson } from "../../body/body.ts";
 import { partitionIndex, topicName } from "../../../../admin/fields.ts";
-import { problemBody, problemOf } from "../../problem.ts";
-import { problemSchema } from "../../problem_schema.ts";
+import { problemBody, problemOf } from "../../../../admin/problem.ts";
+import { problemSchema } from "../../../../admin/problem_schema.ts";
 import { route } from "../../route.ts";
 import {
   either,

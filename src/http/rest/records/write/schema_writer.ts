@@ -24,7 +24,7 @@ import { type RecordPart, SCHEMA_HEADERS } from "../../../../schemas/wire_format
 import { demandChange, maySee } from "../../../registry/rights.ts";
 import type { Sender } from "../../../sender.ts";
 import type { RestContext } from "../../context.ts";
-import { Problem } from "../../problem.ts";
+import { Problem } from "../../../../admin/problem.ts";
 import {
   type Infer,
   integer,

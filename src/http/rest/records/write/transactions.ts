@@ -10,7 +10,7 @@ import type { Sender } from "../../../sender.ts";
 import { parseLargeJson } from "../../body/body.ts";
 import { MAX_BATCH_RECORDS, type RestContext } from "../../context.ts";
 import { partitionIndex } from "../../../../admin/fields.ts";
-import { Problem } from "../../problem.ts";
+import { Problem } from "../../../../admin/problem.ts";
 import { route } from "../../route.ts";
 import {
   type Infer,

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import * as zlib from "node:zlib";
 import { HttpLoad } from "../../../../../src/http/load.ts";
 import { BodyReader, contentTypeOf, parseJson } from "../../../../../src/http/rest/body/body.ts";
-import { Problem } from "../../../../../src/http/rest/problem.ts";
+import { Problem } from "../../../../../src/admin/problem.ts";
 import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
 import { compress } from "../../../../../src/records/compression/codec.ts";
 import type { Timer } from "../../../../../src/platform/platform.ts";
