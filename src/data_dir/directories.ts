@@ -22,7 +22,10 @@ export interface NodeDirectories {
   readonly logs: readonly string[];
   /** The directory of the metadata log: `metadata.log.dir`, or the first of `logs`. */
   readonly metadata: string;
-  /** The directories of `logs` that had replicas but are now empty or failing, with their former ids. */
+  /**
+   * The directories of `logs` that once held replicas but are now empty or unusable. Maps each path to the directory id
+   * that it had before.
+   */
   readonly missing: ReadonlyMap<string, Uuid>;
 }
 
@@ -85,15 +88,16 @@ export function hasLogs(disk: Disk, directory: string): boolean {
 }
 
 /**
- * The advice for a log directory that is unexpectedly empty. The disk may just be unmounted. In that case, mounting the
- * disk would hide any data written to the directory before.
+ * The advice in the message about a log directory that is unexpectedly empty. The disk may just be unmounted. Any data
+ * that the node wrote to the empty mount point would be hidden when the disk is mounted again.
  */
 const HINT =
   `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
 
 /**
- * Returns the ids of the log directories by path, to be stored for the next start. The metadata directory is omitted,
- * because that directory holds the stored list itself.
+ * Returns a map from the path of each log directory to its id. The node stores this map in the metadata directory, to
+ * detect a lost disk at the next start. The metadata directory itself is omitted, because the map would be lost
+ * together with that directory.
  */
 export function directoriesToNote(
   { logs, metadata }: NodeDirectories,
@@ -144,9 +148,9 @@ export async function openMetas(
 }
 
 /**
- * Checks that the metadata log is in the configured directory. Without that log, a node would treat its own topics as
- * unknown. Throws {@link UsageError} if the metadata log is in another log directory. Logs an error if partitions exist
- * but the metadata log is missing.
+ * Checks that the metadata log is in the configured directory. A node that started without its metadata log would not
+ * recognize the topics on its own disks. Throws {@link UsageError} if the metadata log is in another log directory.
+ * Logs an error if partitions exist but the metadata log is missing.
  */
 export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Disk, logger: Logger): void {
   if (disk.exists(`${metadata}/${METADATA_LOG}`)) return;

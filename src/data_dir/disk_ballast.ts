@@ -12,12 +12,12 @@ import type { Timer, Timers } from "../platform/platform.ts";
 const FILE = ".sluice_ballast";
 const LOOK_INTERVAL_MS = 500;
 /**
- * The size of the ballast file, as a fraction of `log.reserved.disk.bytes`. `PART_OF_DISK` caps it at a fraction of the
- * disk size.
+ * The ballast file takes this fraction of `log.reserved.disk.bytes`, but at most the fraction `PART_OF_DISK` of the
+ * disk.
  */
 const PART_OF_RESERVE = 1 / 16;
 const PART_OF_DISK = 1 / 50;
-/** The ballast file is refilled only if the free space is more than this factor times the file's target size. */
+/** The ballast file is filled again only when the free disk space exceeds the file's target size times this factor. */
 const FREE_SPACE_FACTOR = 4;
 const PIECE_BYTES = 1024 * 1024;
 

@@ -115,7 +115,7 @@ export class LogReports {
     });
   }
 
-  /** Logs a summary of the recovery once all logs are checked; nothing after a clean stop. */
+  /** Logs a summary of the recovery, once no log is waiting for recovery. Logs nothing after a clean shutdown. */
   onOpened(): void {
     if (this.#recovered === 0 || this.#unchecked > 0) return;
     const fields = { logs: this.#recovered, verifiedBytes: this.#scannedBytes };

@@ -1,8 +1,8 @@
 /**
- * State that a node needs at its next start and that is not in Kafka's files. It is stored in `sluice.properties` next
- * to the metadata log. Without this state, a node would restart on a port that its peers do not know. A node could also
- * crash after it has joined a cluster but before it has learned the voters. Without this state, that node would create
- * a new cluster.
+ * The state that a node needs at its next start, and that Kafka's files do not hold. It is stored in
+ * `sluice.properties` next to the metadata log. The file prevents problems such as these:
+ * - A node restarts on a new port that its peers do not know.
+ * - A node joins a cluster, crashes before it learns the voters, and then creates a new cluster when it restarts.
  */
 
 import { encodeUtf8 } from "../core/bytes/bytes.ts";

@@ -1,7 +1,8 @@
 /**
- * Makes a controller the only voter of its cluster when the majority is permanently lost. Raft cannot detect a
- * permanent loss, so the operator declares that the other voters will not come back. This module writes a new epoch,
- * and a voter set with only this controller. A leader would have sent the same records to the last surviving voter.
+ * Makes one controller the only voter of its cluster, after the majority of the voters is permanently lost. Raft cannot
+ * detect that a loss is permanent, so the operator declares that the other voters will not come back. This module
+ * appends two things to the metadata log, in the same records that a leader would write: a new epoch, and a voter set
+ * with only this controller.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -20,15 +21,15 @@ import { type Machine, withMetadataLog } from "./stopped_metadata.ts";
 /** The quorum state found on the disk of a stopped controller. */
 export interface Remains {
   readonly meta: MetaProperties;
-  /** This controller's entry in the voter set, or the entry that it would have. */
+  /** This controller's entry in the voter set. If the controller is not a voter, a new entry that describes it. */
   readonly own: Voter;
   /** Whether this controller is a voter. False for an observer, such as the second node of a two-node cluster. */
   readonly isVoter: boolean;
   /** The other voters. */
   readonly others: readonly Voter[];
   /**
-   * The end of the metadata log. The most up-to-date survivor is the one with the highest epoch, and then the highest
-   * offset.
+   * The end offset and last epoch of the metadata log. Among the surviving controllers, the highest epoch shows which
+   * log is the most up to date. If the epochs are equal, the highest offset decides.
    */
   readonly endOffset: Offset;
   readonly endEpoch: LeaderEpoch;
@@ -78,8 +79,8 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
-    // Removes the file that records the committed offset. If committed records are missing from this log, their loss is
-    // thereby accepted.
+    // Removes the file that stores the committed offset, because this log may end before that offset. The operator
+    // accepts the loss of the committed records that are missing here.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;

@@ -8,9 +8,9 @@ import type { EpochEnd, KnownEpochs } from "./files/leader_epoch_cache.ts";
 /**
  * Returns the offset to which a follower must truncate its log.
  *
- * `leader` holds an epoch and its end offset on the leader. This is the leader's largest epoch that does not exceed the
- * follower's last epoch. The follower may not have that epoch. In that case it keeps only its records of older epochs,
- * and fetches again from their end.
+ * `leader.epoch` is the leader's largest epoch that does not exceed the follower's last epoch. `leader.endOffset` is
+ * where that epoch ends on the leader. If the follower does not have that epoch, the follower keeps only its records of
+ * older epochs. It then fetches again from the new end of its log.
  */
 export function cutOffset(
   leader: EpochEnd,

@@ -17,8 +17,8 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (!await log.flush()) return false;
     const { epochs, flusher, producers } = parts;
     await flusher.idle();
-    // The close is not clean if the flusher could not write all auxiliary files, for example on a full disk. The next
-    // start rebuilds them.
+    // The close is not clean if the flusher could not write the indexes and producer snapshots of all closed segments,
+    // for example on a full disk. The next start rebuilds these files.
     if (flusher.isBehind) return false;
     await flusher.syncDirectories();
     const { active, directory, context, logEndOffset, topicId } = log;

@@ -32,7 +32,9 @@ export type LogEvent =
     readonly bytes: number;
     readonly message: string;
   }
-  /** An auxiliary file was missing or corrupt, and was rebuilt from the batches. */
+  /**
+   * A file such as an index or the leader epoch checkpoint was missing or corrupt, and was rebuilt from the batches.
+   */
   | { readonly kind: "rebuilt"; readonly log: string; readonly message: string }
   /** The shutdown timeout expired before all logs were flushed. The next start recovers the remaining logs. */
   | { readonly kind: "unflushed"; readonly log: string; readonly message: string }
@@ -47,8 +49,8 @@ export type LogEvent =
   /** A log is not compacted because it is damaged or the disk has no space. */
   | { readonly kind: "uncleanable"; readonly log: string; readonly message: string }
   /**
-   * Reports one of two cases. Either a log was moved to another data directory and its old files still exist, or two
-   * logs have the same name.
+   * A notice about a log that has files in more than one place. For example, the old files remain after a move to
+   * another data directory, or two data directories have a log with the same name.
    */
   | { readonly kind: "moved"; readonly log: string; readonly message: string }
   /** The wall clock jumped ahead by `byMs`, or the node did not run for that long. */

@@ -49,8 +49,8 @@ const kinds = Object.keys(checkpoints) as CheckpointKind[];
 /** The name of this work in metrics. */
 const CHECKPOINTS = "log: checkpoint files";
 /**
- * The number of attempts to remove the running marker. Several are needed, because a disk that has just failed may fail
- * again.
+ * The number of attempts to remove the marker file `.sluice_running`. The removal may follow a disk error, so the first
+ * attempts may fail too.
  */
 const REMOVAL_ATTEMPTS = 5;
 
@@ -66,11 +66,14 @@ export class LogDirectory {
    */
   readonly unopened = new Map<string, SavedOffsets>();
   /**
-   * The logs that are listed in the checkpoint files but have no directory. A log is not included if there is a sign
-   * that it was deleted on purpose.
+   * The logs that the checkpoint files list, but whose directory is missing. Logs that were deleted on purpose, as far
+   * as that can be detected, are not included.
    */
   readonly vanished = new Map<string, SavedOffsets>();
-  /** Whether the high watermark checkpoint refers to records that were lost in a power cut. */
+  /**
+   * True if the high watermark checkpoint has an offset beyond the end of a log, because a power cut lost the log's
+   * last records.
+   */
   isHighWatermarkAhead = false;
   /** The checkpoint files that were missing or corrupt at the start. */
   readonly unread = new Set<CheckpointKind>();
@@ -166,7 +169,7 @@ export class LogDirectory {
    */
   *#offsets(kind: CheckpointKind): Generator<readonly [name: string, offset: number]> {
     const { offset } = checkpoints[kind];
-    // As in Kafka, two of the checkpoint files omit logs whose offset is 0.
+    // As in Kafka, the checkpoint files of log start offsets and of cleaner offsets omit logs whose offset is 0.
     const isNamed = (value: number) =>
       value !== 0 || (kind !== "logStartOffsets" && kind !== "cleanerOffsets");
     for (const closed of [this.vanished, this.unopened]) {
@@ -185,10 +188,8 @@ export class LogDirectory {
 
   /**
    * Rewrites the high watermark checkpoint without the deleted logs. Call it before removing their directories;
-   * otherwise the next start would report these logs as lost.
-   *
-   * Throws DiskError, except on a full disk. There it deletes the checkpoint file instead, so that the removal can free
-   * space.
+   * otherwise the next start would report these logs as lost. If the disk is full, deletes the checkpoint file instead,
+   * so that the directories can still be removed to free space. Throws DiskError for other disk errors.
    */
   async forgetRemoved(): Promise<void> {
     try {
@@ -266,8 +267,9 @@ export class LogDirectory {
   }
 
   /**
-   * Writes the running marker with the current broker epoch. If this process is killed, the next process reads the
-   * marker. The file is not synced, because it is ignored after a reboot. Throws DiskError.
+   * Writes the current broker epoch to the marker file `.sluice_running`. If this process is killed, the next process
+   * reads the epoch from that file. The file is not synced, because it is ignored after a reboot of the machine. Throws
+   * DiskError.
    */
   writeRunningMarker(brokerEpoch: number): void {
     const { bootId } = this.#disk;
@@ -284,8 +286,9 @@ export class LogDirectory {
   }
 
   /**
-   * Copies the epoch from the clean-shutdown marker to the running marker. This process may be killed before it gets
-   * its own epoch. The next start then still knows that the data of the previous epoch is complete.
+   * Copies the broker epoch from the clean-shutdown marker to the marker file `.sluice_running`. If this process is
+   * killed before it gets its own epoch, the next start reads the copied epoch. It then still knows that no data of
+   * that epoch was lost.
    */
   #handOver(epoch: number): void {
     try {
@@ -297,8 +300,8 @@ export class LogDirectory {
   }
 
   /**
-   * Removes the running marker when written data may be missing, so that the next start does not count this log
-   * directory as complete.
+   * Removes the marker file `.sluice_running`. That file tells the next start that this data directory has lost no
+   * data, so it must be removed when written data may be missing.
    */
   removeRunningMarker(): void {
     for (let attempt = 0; attempt < REMOVAL_ATTEMPTS; attempt++) {

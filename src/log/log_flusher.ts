@@ -25,7 +25,7 @@ export interface FlushableLog {
    * A description of the log's known damage, or null. While the log is damaged, its producer state may be incomplete.
    */
   readonly damage: string | null;
-  /** Saves the inventory. Throws DiskError. */
+  /** Saves the inventory file, which lists the log's closed segments and known damage. Throws DiskError. */
   saveInventory(): Promise<void>;
 }
 
@@ -108,7 +108,7 @@ export class LogFlusher {
     return promise;
   }
 
-  /** True if a closed segment still has auxiliary files that are not written. */
+  /** True if the flusher has not yet written the indexes and the producer snapshot of every closed segment. */
   get isBehind(): boolean {
     return this.#sealed.length > 0;
   }
@@ -145,8 +145,8 @@ export class LogFlusher {
 
   /**
    * Stops flushing, because the log is closed or offline. All waiting callers get the result false. The recovery point
-   * no longer advances, because auxiliary files may be unsaved. The next recovery rebuilds these files from the
-   * batches, including the list of aborted transactions.
+   * stops advancing, because indexes and producer snapshots may be unsaved. The next recovery rebuilds these files from
+   * the batches, including the aborted-transaction indexes.
    */
   stop(): void {
     this.#isStopped = true;
@@ -194,7 +194,8 @@ export class LogFlusher {
       const endOffset = active === null ? sealed.at(-1)?.endOffset ?? 0 : this.#log.logEndOffset;
       await this.#context.latency.time(this.#syncSegments(sealed, active));
       isSynced = true;
-      // If the log was truncated during the sync, records may have been rewritten, and they need another sync.
+      // If the log was truncated during the sync, new records may have replaced the synced ones at the same offsets.
+      // The new records are not durable until the next sync.
       if (generation !== this.#generation) return;
       this.#onDurable(endOffset);
       await this.#saveCompanions(sealed);
@@ -202,8 +203,9 @@ export class LogFlusher {
       if (!(error instanceof DiskError)) throw error;
       // Ignores errors about files that were removed during this flush. The next flush does not include those files.
       if (isAboutRemoved(error)) return;
-      // Retries only in two safe cases: a temporary error came after a successful sync, or a file could not be opened.
-      // If the sync itself failed, it may have dropped records, so the log goes offline.
+      // A retry is safe in two cases: the sync succeeded and a later step failed with a temporary error, or a file
+      // could not be opened. In all other cases the log goes offline. After a failed sync, the operating system may
+      // have discarded the unsynced records.
       if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
@@ -245,7 +247,10 @@ export class LogFlusher {
     return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot ?? null;
   }
 
-  /** Saves the auxiliary files for the durable part of the log, then advances the recovery point. */
+  /**
+   * Saves the indexes, producer snapshots and leader epochs for the durable part of the log. Then advances the recovery
+   * point.
+   */
   async #saveCompanions(sealed: readonly SealedSegment[]): Promise<void> {
     const target = this.flushedOffset;
     const epochs = this.#epochs;
@@ -271,8 +276,8 @@ export class LogFlusher {
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
       this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
-      // Saves the inventory (the list of closed segments) before the recovery point advances. Startup ignores an
-      // inventory that is behind the recovery point.
+      // Saves the inventory file, which lists the closed segments, before the recovery point advances. Startup ignores
+      // an inventory that lacks a segment below the recovery point.
       if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.saveInventory();
       if (this.#isStopped) return;
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));

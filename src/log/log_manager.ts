@@ -31,7 +31,7 @@ import { RetentionRunner } from "./retention/retention_runner.ts";
 export interface LogManagerOptions extends LogContextOptions, StartupOptions, UpkeepIntervals {
   /** `log.dirs`; created when absent. */
   readonly directories: readonly string[];
-  /** The directories that are missing now: they are not created, and count as failed. */
+  /** The configured directories whose disk is missing. They are not created, and are treated as failed directories. */
   readonly missing?: ReadonlySet<string>;
   /** Returns true for a cordoned directory, which takes no new logs (KIP-1066). By default no directory is cordoned. */
   readonly isCordoned?: (directory: string) => boolean;
@@ -137,8 +137,8 @@ export class LogManager {
   }
 
   /**
-   * The epoch of the previous broker process; -1 if some data of that process may be lost. No data is lost after a
-   * clean shutdown (KIP-966), or after a kill without a reboot of the machine.
+   * The broker epoch of the previous process, or -1 if data that it wrote may be lost. The data is known to be complete
+   * in two cases: after a clean shutdown (KIP-966), and if the process was killed but the machine was not rebooted.
    */
   get previousBrokerEpoch(): number {
     return this.#startup.previousBrokerEpoch;
@@ -167,8 +167,8 @@ export class LogManager {
         directory.writeRunningMarker(brokerEpoch);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
-        // Only reports the error. A missing marker has just one effect: the next process cannot prove that its data is
-        // complete.
+        // Reports the error and continues. Without the marker file, the next process merely has to assume that data may
+        // be lost.
         this.context.report({ kind: "offline", log: error.path, message: error.message });
       }
     }
@@ -208,9 +208,9 @@ export class LogManager {
   }
 
   /**
-   * Returns the log of a partition, and creates the log if it is missing. Throws DiskError. The topic id is written in
-   * the background. This is also done for an existing log that lost its id in a crash. Without the id, the log could be
-   * mistaken for the log of a later topic with the same name.
+   * Returns the log of a partition, and creates the log if it is missing. Throws DiskError. The topic id is saved in
+   * the background, also for an existing log whose topic id file was lost in a crash. Without a saved id, the log could
+   * be mistaken for the log of a later topic with the same name.
    */
   getOrCreate(topic: string, partition: number, options: { topicId: Uuid; config: LogConfig }): PartitionLog {
     const existing = this.get(topic, partition);
@@ -239,8 +239,8 @@ export class LogManager {
       isRepairable: true,
     });
     this.#logs.adopt(log, directory, disk);
-    // The end offset of a log that is created during startup is not trusted. The partition may have had records in a
-    // directory that was removed before any checkpoint listed it.
+    // A log that is created during startup may replace a lost log, so it may lack records. Such a loss leaves no trace
+    // if the old log's directory was removed before any checkpoint file listed it.
     log.integrity.isEndProven = this.#hasStarted;
     if (vanished !== undefined) {
       for (const each of this.directories) each.vanished.delete(name);
@@ -275,8 +275,8 @@ export class LogManager {
   }
 
   /**
-   * Called when every replica that the node had at startup has a log. Any checkpoint entry that still has no directory
-   * belongs to no replica, so it is dropped.
+   * Called at the end of startup, when every replica of this node has a log. Drops the remaining checkpoint entries
+   * that have no log directory, because they belong to no replica.
    */
   onStarted(): void {
     this.#hasStarted = true;

@@ -51,7 +51,9 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
   /** See {@link PartitionLog.isRepairable}. */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
-  /** The content of its inventory; null when it has none. */
+  /**
+   * The content of the log's inventory file, which lists its segments and known damage; null if there is no such file.
+   */
   readonly holdings: Holdings | null;
 }
 

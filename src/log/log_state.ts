@@ -12,7 +12,10 @@ export class LogState {
   firstDirtyOffset: number;
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   truncations = 0;
-  /** Whether the auxiliary files are up to date. It becomes false when the log is appended to or truncated. */
+  /**
+   * True if the saved indexes, producer snapshot and leader epochs are up to date. An append or a truncation sets it to
+   * false.
+   */
   clean: boolean;
   #highWatermark: number;
   readonly #producers: ProducerState;

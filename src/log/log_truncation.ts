@@ -127,8 +127,8 @@ export class LogTruncation {
     // If the truncation removes the batch that contains the log start offset, the log is emptied and restarts at the
     // log start offset. This prevents the reuse of lower offsets.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
-    // Checks whether damaged records lie below the truncation offset. Those records still belong to the log, so its
-    // expected end stays at `offset`.
+    // True if damaged records lie between the last valid batch and `offset`. The caller did not ask to remove these
+    // records, so the log must remember that it should end at `offset`.
     const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
     // Unseals the segment, which becomes the active one. Its indexes now stay in memory.
     segment.sealed = false;
@@ -176,8 +176,9 @@ export class LogTruncation {
   }
 
   /**
-   * Drops all in-memory state at or after `endOffset`. Then sets the log start offset if one is given, and saves the
-   * checkpoints. Once the promise has resolved, recovery after a crash would produce the truncated log.
+   * Drops all in-memory state at or after `endOffset`, sets the log start offset if one is given, and saves the
+   * checkpoint files. The caller must wait for the promise before it removes records from the segment files. The saved
+   * offsets then never refer to removed records, even after a crash.
    */
   async #begin(
     endOffset: number,
@@ -245,8 +246,8 @@ function* findCut(
       return true;
     },
   });
-  // If the scan began at an index entry, the first scanned batch must lie below `offset`. If it does not, the header of
-  // that batch is damaged.
+  // If the scan began at an index entry, the first scanned batch must end below `offset`. Otherwise the header of that
+  // batch is damaged.
   const isSound = result.fault === null && (nextOffset !== null || from === 0);
   return isSound ? { position: result.end, nextOffset } : null;
 }

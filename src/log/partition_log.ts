@@ -2,21 +2,24 @@
  * The log of one partition: segments of record batches in Kafka's on-disk format, appended at the end.
  *
  * How to use it:
- * - Appends, reads of recent records and all offsets are synchronous; the event loop is the lock. `append` checks
- *   every batch (form, CRC, counts, sizes, producer sequences), writes offsets and leader epoch into the caller's
- *   bytes, and writes them with one write: all of them or none. The caller may reuse its bytes afterwards.
- * - `read` gives either records at once or `cold`, whose `load()` reads from the file without stalling the loop.
- *   What it gives is whole batches, from the one that holds the offset on; readers skip what they did not ask for.
- * - Nothing is durable until it is flushed. With `flush.messages=1` ({@link PartitionLog.mustFlushForAck}) the broker
- *   answers after `await log.flushedTo(lastOffset + 1)`; false means that it will not become durable.
- * - The high watermark belongs to the broker's replica manager, which sets {@link PartitionLog.highWatermark}: the
- *   log manager saves it, and retention and the last stable offset depend on it.
- * - Errors that the world can cause are values: {@link AppendRefused}, {@link ReadRefused}. A disk that fails takes
- *   the log offline: appends and reads are refused from then on.
- * - Reads of damaged offsets are refused until a repair (`damage/`) has replaced the batches or given them up.
+ * - Appends, reads of recent records and the offset getters are synchronous, so they need no lock.
+ * - `append` checks every batch (format, CRC, counts, sizes, producer sequences), and sets the offsets and the leader
+ *   epoch in the caller's buffer. It then writes all batches with one write, or none. The caller may reuse the buffer
+ *   afterwards.
+ * - `read` returns the records at once if they are in memory. Otherwise it returns a cold read, whose `load()` reads
+ *   the file without blocking the event loop. A read returns whole batches, starting with the batch that holds the
+ *   requested offset. The reader must skip the records before that offset.
+ * - Nothing is durable until it is flushed. With `flush.messages=1` ({@link PartitionLog.mustFlushForAck}), the broker
+ *   responds only after `await log.flushedTo(lastOffset + 1)`. The result false means that the records will not become
+ *   durable.
+ * - The broker's replica manager sets {@link PartitionLog.highWatermark}, and the log manager saves it. Retention and
+ *   the last stable offset depend on the high watermark.
+ * - Errors from invalid requests or from the disk are returned, not thrown: {@link AppendRefused}, {@link ReadRefused}.
+ *   A disk failure takes the log offline, and all later appends and reads are refused.
+ * - Reads of damaged offsets are refused until a repair (`damage/`) has restored the batches or declared them lost.
  * - `truncateTo` and `truncateFullyAndStartAt` are asynchronous; nothing may be appended until they resolve.
  *
- * Open one with {@link openLog}, or let the log manager do it.
+ * Open a log with {@link openLog}, or through the log manager.
  */
 
 import { assert } from "../core/assert.ts";
@@ -53,14 +56,14 @@ export class PartitionLog {
   readonly context: LogContext;
   readonly directory: string;
   /**
-   * Whether the log keeps an inventory and marks damaged ranges for a repair. It is false for the metadata log, which
-   * Raft manages. Recovery truncates the metadata log at the first damage instead.
+   * True if damage in this log is repaired. The log then records its segments and damaged offset ranges in an inventory
+   * file. False for the metadata log, which Raft manages: recovery truncates that log at the first damage.
    */
   readonly isRepairable: boolean;
   readonly integrity: LogIntegrity;
   /**
-   * Whether reads skip a batch with wrong offsets, even if readers then miss some records. It is set when the log will
-   * not be repaired.
+   * If true, a read skips a batch with corrupt offsets instead of failing, so consumers may miss records. It is set
+   * when the log will not be repaired.
    */
   readsPastGaps = false;
   /**
@@ -143,11 +146,14 @@ export class PartitionLog {
   get firstDirtyOffset(): number {
     return this.#state.firstDirtyOffset;
   }
-  /** Counts truncations, so that a read can detect one. */
+  /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   get truncations(): number {
     return this.#state.truncations;
   }
-  /** Whether the auxiliary files are up to date. It becomes false when the log is appended to or truncated. */
+  /**
+   * True if the saved indexes, producer snapshot and leader epochs are up to date. An append or a truncation sets it to
+   * false.
+   */
   get clean(): boolean {
     return this.#state.clean;
   }
@@ -183,7 +189,7 @@ export class PartitionLog {
     if (!this.isRepairable) return this.#damage;
     return this.integrity.needsRepair ? this.#damage ?? "its repair is not finished" : null;
   }
-  /** Whether the log has lost its last records. */
+  /** True if the log's newest records are missing: the log ends before an offset that it is known to have reached. */
   get isShort(): boolean {
     return this.integrity.expectedEnd > this.#state.logEndOffset;
   }
@@ -324,8 +330,8 @@ export class PartitionLog {
   }
 
   /**
-   * Notes that the log is known to have reached `offset` in the past. Does nothing if the log still reaches that
-   * offset.
+   * Called with an end offset that the log is known to have had earlier. If the log now ends before `offset`, reports
+   * the missing records as damage. Otherwise does nothing.
    */
   expectEnd(offset: number): void {
     if (offset <= this.logEndOffset) return;
@@ -352,8 +358,8 @@ export class PartitionLog {
 
   /**
    * Advances the log end offset to `offset`, and marks the skipped range as missing so that a repair fills it later.
-   * `epochs` are the leader epochs of a replica that has this range. Nothing may be appended until the promise
-   * resolves. Throws DiskError.
+   * `epochs` gives the leader epochs of the skipped range. Nothing may be appended until the promise resolves. Throws
+   * DiskError.
    */
   async skipTo(offset: number, epochs: readonly EpochEntry[]): Promise<void> {
     const state = this.#state;
@@ -514,7 +520,8 @@ export class PartitionLog {
       if (offset > this.active.baseOffset) this.roll();
     } catch (error) {
       refuseFailure(this, error);
-      // The roll failed. So only the segments before the active one are removed. This frees space for a new segment.
+      // The roll failed, so removes only the segments before the active segment. On a full disk, that frees space for a
+      // later roll.
       end = this.active.baseOffset;
     }
     this.raiseLogStartOffset(end, { deleteDelayMs });
@@ -545,8 +552,8 @@ export class PartitionLog {
 
   /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
-    // Yields before the first removal, because the step runner starts to measure time only at the first yield. The
-    // removals must be measured, because just a few of them can use up a whole time slice.
+    // Yields once before the first removal, because the generator's runner measures its time slice only from the first
+    // yield. Even a few removals can block the event loop for a whole time slice.
     yield;
     try {
       for (const _ of this.#parts.segments.removeBefore(() => this.logStartOffset, deleteDelayMs)) {

@@ -20,8 +20,8 @@ export function isDirectoryOnline(broker: BrokerImage, directory: Uuid): boolean
 }
 
 /**
- * Returns true if `directory` is in `logDirs`. Also returns true if the answer is unknown. That is the case if the
- * directory is unassigned or migrating, or if an old broker reports no `logDirs`.
+ * Returns false only if `directory` is known not to be in `logDirs`. So it returns true if the directory is unassigned
+ * or migrating, and if `logDirs` is empty because an old broker does not report its directories.
  */
 export function isDirectoryIn(logDirs: readonly Uuid[], directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false;

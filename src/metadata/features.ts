@@ -62,8 +62,8 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
 ]);
 
 /**
- * Features that Sluice does not implement yet and hides from clients. Nodes still accept them in the metadata, so that
- * they can start from Kafka's data directories.
+ * Features that Sluice does not implement yet and hides from clients. Nodes still accept these features in the metadata
+ * log, so that a node can start from a data directory that Kafka wrote.
  */
 export const UNSERVED_FEATURES: ReadonlySet<string> = new Set([STREAMS_VERSION]);
 

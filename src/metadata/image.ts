@@ -47,10 +47,11 @@ export interface BrokerImage {
    */
   readonly fullLogDirs: readonly Uuid[];
   /**
-   * The broker epoch of an earlier process. The current process has proved that it holds all records of that earlier
-   * process. The epoch is kept because the current process may exit before it learns its own epoch. The next process
-   * then presents the earlier epoch again. The value is -1 if there is no such epoch, and is reset to -1 when the
-   * broker is unfenced.
+   * The epoch of an earlier process of this broker, if the registered process proved that it has all records of that
+   * earlier process. The registered process may exit before it learns its own epoch. Its successor then reports the
+   * earlier epoch as its previous epoch, and this field lets the controller accept that.
+   *
+   * The value is -1 if there is no such epoch. It is reset to -1 when the broker is unfenced.
    */
   readonly inheritedEpoch: number;
   /**

@@ -9,11 +9,17 @@ import type { MetadataRecordDraft } from "./record_codec.ts";
 const RESOURCE = -1;
 
 export interface StoreUse {
-  /** The ids of the cluster's remote storage terms (periods of its history), oldest first; see `store_terms.ts`. */
+  /**
+   * The ids of the cluster's remote storage terms, oldest first. Each active controller begins a new term. The list
+   * distinguishes this cluster from a restored copy of it; see `store_terms.ts`.
+   */
   readonly terms: readonly string[];
-  /** The leader epoch of the controller that began the last term; -1 for none. */
+  /** The leader epoch of the controller that added the last entry of `terms`; -1 if there is none. */
   readonly controllerEpoch: number;
-  /** The brokers that have found this cluster's marker in their remote storage. */
+  /**
+   * The ids of the brokers that have found this cluster's marker object in the remote storage that they are configured
+   * to use.
+   */
   readonly brokers: readonly number[];
 }
 

@@ -25,7 +25,9 @@ export function refused(error: AppendError, message: string): AppendRefused {
 }
 
 export class AppendCheck {
-  /** The original batch, if the append is a duplicate. The other result fields are unused in that case. */
+  /**
+   * If the append is a duplicate, the batch that was written the first time. The other result fields are then unused.
+   */
   duplicate: WrittenBatch | null = null;
   /** The number of offsets that the checked batches occupy. */
   offsetsTaken = 0;

@@ -58,7 +58,7 @@ export interface RefusedRecord {
 
 /** The result of checking a batch whose records are all valid. */
 export interface SoundRecords {
-  /** A corrected copy of the batch. It is null unless the batch needed a correction that was not possible in place. */
+  /** A corrected copy of the batch. Null if the batch was already correct, or was corrected in place. */
   readonly rewritten: Uint8Array | null;
   /** The largest timestamp of the records. */
   readonly maxTimestamp: Long;
@@ -78,9 +78,11 @@ export interface AppendOptions {
   /** "client" by default. */
   readonly origin?: AppendOrigin | undefined;
   /**
-   * The result of verifying a transactional batch with the coordinator (KIP-890). Null means that verification was
-   * skipped because the transaction was open in this log. The transaction must then still be open at the append.
-   * Undefined means that the batch is not checked.
+   * The result of verifying a transactional batch with the coordinator (KIP-890).
+   * - A guard: the coordinator has verified the transaction.
+   * - Null: the coordinator was not asked, because the transaction was already open in this log. The append then checks
+   *   that the transaction is still open.
+   * - Undefined: the append does not check the verification.
    */
   readonly guard?: VerificationGuard | null | undefined;
   /** The result of `checkInSlices`, for a batch whose records were checked before the append. */

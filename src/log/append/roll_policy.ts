@@ -60,8 +60,9 @@ export class RollClock {
   }
 
   /**
-   * Returns true if `active` has records and was created too long ago. The check uses the clock instead of record
-   * timestamps. With record timestamps, a segment that is being filled with old records would count as old at once.
+   * Returns true if `active` has records and has reached the maximum segment age. The age is measured on the clock,
+   * from the creation of the segment. Record timestamps are not used: a new segment that receives records with old
+   * timestamps would be rolled at once.
    */
   isOld(active: Segment): boolean {
     return active.sizeBytes > 0 && this.#context.clock.monotonicMs() - active.createdMs > this.#limitMs;

@@ -29,7 +29,7 @@ export const NEEDS_SLICES: AppendRefused = {
   message:
     `append: the records exceed ${AT_ONCE_BYTES} bytes when decompressed, too much to process synchronously`,
 };
-/** How many records are checked in a step: at most a millisecond's work. */
+/** The number of records to check before yielding to the event loop. That takes at most a millisecond. */
 const RECORDS_AT_ONCE = 16_384;
 
 /**
@@ -59,8 +59,8 @@ export class SentRecords implements SoundRecords {
     const { bytes, compressionId } = batch;
     const recordsAt = batch.at + BATCH_HEADER_BYTES;
     const mostBytes = config.maxDecompressedBatchBytes;
-    // Checks uncompressed records in place. For a few records, creating a subarray would cost more than the check
-    // itself.
+    // Checks uncompressed records directly in the batch's buffer. For a small batch, creating a subarray would cost
+    // more than the check itself.
     if (
       compressionId === 0 && bytes.length - recordsAt <= mostBytes &&
       batch.at + batch.sizeBytes === bytes.length
@@ -81,8 +81,8 @@ export class SentRecords implements SoundRecords {
   }
 
   /**
-   * Checks the records in `bytes`, starting at `from`. This is the synchronous form of {@link checkInSteps}. For a few
-   * records, a generator would cost more than the check itself.
+   * Checks the records in `bytes`, starting at `from`. This is the synchronous form of {@link checkInSteps}. It exists
+   * because, for a small batch, a generator would cost more than the check itself.
    */
   #checkNow(bytes: Uint8Array, from: number, wanted: Wanted): AppendRefused | null {
     this.#walk.begin(from);
@@ -92,7 +92,7 @@ export class SentRecords implements SoundRecords {
     return refusal;
   }
 
-  /** Checks the records in `payload` in steps. */
+  /** Checks the records in `payload`, and yields regularly so that other work can run. */
   *checkInSteps(payload: Uint8Array, wanted: Wanted): Generator<void, AppendRefused | null> {
     const { recordsCount } = wanted.batch;
     this.#walk.begin(0);
@@ -219,7 +219,7 @@ function wrongTimestamp(record: PassedRecord, { batch, config, nowMs }: Wanted):
     `after ${nowMs}`;
 }
 
-/** Whether enough records were checked for one step. */
+/** Returns true after every `RECORDS_AT_ONCE` records. The check should then yield to the event loop. */
 function endsStep({ index }: PassedRecord): boolean {
   return index % RECORDS_AT_ONCE === RECORDS_AT_ONCE - 1;
 }

@@ -1,4 +1,6 @@
-/** Reads the batches of a segment in order, each complete and verified. Keeps only one window of the file in memory. */
+/**
+ * Reads the batches of a segment in order, each complete and verified. Keeps only a small part of the file in memory.
+ */
 
 import {
   batchBytes,
@@ -12,7 +14,7 @@ import type { PartitionLog } from "../partition_log.ts";
 import type { Segment } from "../segments/segment.ts";
 
 /**
- * How to use it:
+ * Iterates over the batches of a segment. Usage:
  *
  *     while (await reader.fill()) while (reader.next()) use(reader.batch);
  *     if (reader.fault !== null) ...
@@ -21,8 +23,8 @@ export class BatchReader {
   /** The current batch, valid until the next {@link fill}. */
   readonly batch: BatchView;
   /**
-   * The reason why reading stopped at an invalid batch; null if no invalid batch was found. The reader also checks the
-   * base offset, because no checksum covers that field.
+   * Describes the invalid batch at which reading stopped; null if all batches so far were valid. "an out-of-order
+   * offset" comes from a separate check, because the checksum does not cover a batch's base offset.
    */
   fault: BatchFault | "an out-of-order offset" | null = null;
   /** How many bytes were read from the file. */
@@ -32,11 +34,11 @@ export class BatchReader {
   readonly #endOffset: number;
   /** The lowest base offset that the next batch may have. */
   #nextOffset: number;
-  /** Where in the file the window begins. */
+  /** The file position of the first byte in the read buffer (`#window`). */
   #windowAt: number;
   #window: Uint8Array<ArrayBuffer>;
   #windowLength = 0;
-  /** The position of the next batch in the window. */
+  /** The position of the next batch in the read buffer. */
   #nextAt = 0;
 
   /**

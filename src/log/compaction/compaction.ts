@@ -29,7 +29,7 @@ import { swapSegments } from "./segment_swap.ts";
 import { SegmentWriter } from "./segment_writer.ts";
 import { TxnOutcomes } from "./txn_outcomes.ts";
 
-/** How many records are processed in one step. */
+/** The number of records to process before yielding to other work. */
 const RECORDS_AT_ONCE = 256;
 const IO_BUFFER_BYTES = 512 * 1024;
 const MIN_IO_BUFFER_BYTES = 4 * 1024;
@@ -37,7 +37,7 @@ const MIN_IO_BUFFER_BYTES = 4 * 1024;
 export interface CompactionOptions {
   /** `log.cleaner.io.max.bytes.per.second`; no limit by default. */
   readonly quota?: ByteQuota;
-  /** True if compaction is falling behind. It then does not pause for client requests. */
+  /** True if compaction is falling behind the producers. Compaction then does not pause for client requests. */
   readonly isUrgent?: boolean;
   /** True once the compaction is cancelled. */
   readonly isStopped?: () => boolean;
@@ -63,8 +63,8 @@ export interface CompactionResult {
 }
 
 /**
- * The result of a pass. "interrupted" means that the log was truncated or closed during the pass, or that compaction
- * must wait. An interruption does not undo the segments that were already compacted.
+ * The result of a compaction pass. "interrupted" means that the pass ended early: it was cancelled, it could not make
+ * progress yet, or the log was truncated or closed. Segments that the pass had already compacted stay compacted.
  */
 export type CompactionOutcome = "done" | "interrupted" | "damaged";
 
@@ -156,7 +156,7 @@ class Compaction {
         deleteRetentionMs: log.config.deleteRetentionMs,
       });
       for (const group of groupSegments(log, this.#map.latestOffset + 1)) {
-        // The map may be out of date after a truncation.
+        // Stops if the log was truncated, because the key map may then refer to records that no longer exist.
         if (log.isBusy || truncations !== log.truncations) return "interrupted";
         if (!(yield* this.#compactGroup(group, this.#filter))) return "interrupted";
       }
@@ -196,8 +196,9 @@ class Compaction {
    */
   *#putBatch(batch: BatchView): Steps<boolean> {
     const { firstDirtyOffset } = this.#plan;
-    // Skips already compacted batches, control batches and empty batches. An empty batch may belong to a transaction
-    // whose marker is gone. Earlier versions removed the marker together with the transaction's last record.
+    // Skips batches that are already compacted, control batches and empty batches. For an empty batch, the outcome of
+    // its transaction may be impossible to find: earlier versions of compaction removed the marker but kept the empty
+    // batch.
     if (batch.lastOffset < firstDirtyOffset || batch.isControl || batch.recordsCount === 0) return true;
     if (batch.isTransactional) {
       this.#outcomes ??= yield* TxnOutcomes.load(this.#log, firstDirtyOffset, this.#options.quota);
@@ -216,8 +217,8 @@ class Compaction {
         yield;
       }
     } catch (error) {
-      // Ignores a batch that cannot be decoded. The producer wrote it that way, so consumers cannot read it either. The
-      // batch stays in the log, and no earlier record is removed because of its keys.
+      // Skips a batch whose records cannot be decoded. The producer sent it in this form, so consumers cannot read it
+      // either. The batch stays in the log. Its keys do not cause the removal of earlier records.
       if (!(error instanceof DecodeError)) throw error;
       return true;
     }
@@ -272,7 +273,7 @@ class Compaction {
     const options = { indexIntervalBytes, bufferBytes: this.#bufferBytes, quota: this.#options.quota };
     const writer = new SegmentWriter(compacted, options);
     const bytesBefore = group.reduce((sum, segment) => sum + segment.sizeBytes, 0);
-    // Pins the segment, so that the pool does not evict its indexes before they are written to their files.
+    // Pins the segment, so that the segment pool does not evict the new indexes from memory before they are saved.
     compacted.pins++;
     try {
       if (group.length > 1) yield* writer.begin(null);
@@ -319,7 +320,7 @@ class Compaction {
     const reader = new BatchReader(this.#log, segment, { from: 0, windowBytes: this.#bufferBytes });
     while (yield* this.#fill(reader)) {
       while (reader.next()) {
-        // Yields between the phases, because each phase takes long for a large batch.
+        // The loop yields after each call to the filter, because each call can be slow for a large batch.
         const { batch } = reader;
         yield;
         yield* outcomeOf(filter.begin(batch));
@@ -339,8 +340,8 @@ class Compaction {
 }
 
 /**
- * If `marker` is an abort marker, copies the index entry of its transaction. The entry must stay as long as the marker
- * stays. Otherwise consumers would see a transaction without an end.
+ * If `marker` is an abort marker, copies its entry in the aborted-transaction index to the new segment. The entry is
+ * needed as long as the marker exists. Without the entry, consumers would see a transaction that never ends.
  */
 function keepAbortedTxn(segment: Segment, writer: SegmentWriter, marker: BatchView): void {
   const { abortedTxns } = segment;

@@ -41,8 +41,8 @@ export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
 export async function planCompaction(log: PartitionLog, nowMs: number): Promise<CompactionPlan> {
   const { minCompactionLagMs, maxCompactionLagMs } = log.config;
   const firstDirtyOffset = Math.max(log.firstDirtyOffset, log.logStartOffset);
-  // Only flushed segments are compacted. Recovery reads the unflushed segments, so none of those may be in the middle
-  // of a replacement.
+  // Compacts only segments below the recovery point. Crash recovery scans the later segments, and must not find one of
+  // them half replaced by its compacted copy.
   const bound = Math.min(log.lastStableOffset, log.recoveryPoint, log.active.baseOffset);
   let firstUncleanableOffset = log.segments.first.baseOffset;
   let cleanBytes = 0;
@@ -84,8 +84,8 @@ const MAX_GROUP_BYTES = 1_500_000_000;
  */
 export function groupSegments(log: PartitionLog, endOffset: number): Segment[][] {
   const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;
-  // Estimates how many bytes of the log a full index covers. The index has one entry per index interval, but at most
-  // one entry per batch. A batch takes at least 61 bytes.
+  // Estimates the segment size at which an index becomes full. An index gets one entry per `index.interval.bytes`, but
+  // at most one entry per batch. The smallest batch has 61 bytes.
   const bytesOfFullIndex = segmentIndexBytes / TIME_INDEX_ENTRY_BYTES * Math.max(indexIntervalBytes, 61);
   const maxBytes = Math.min(segmentBytes, log.segmentBytesLimit, bytesOfFullIndex, MAX_GROUP_BYTES);
   const groups: Segment[][] = [];

@@ -79,7 +79,10 @@ export class CompactionRunner {
    * a log until it is repaired or the node restarts.
    */
   readonly #uncleanable = new Map<PartitionLog, number>();
-  /** Logs whose last compaction found the disk full or could not open a file. */
+  /**
+   * The logs whose last compaction failed with a temporary error: a full disk or too many open files. The error is
+   * reported only once for each of these logs.
+   */
   readonly #short = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
   /**
@@ -228,8 +231,8 @@ export class CompactionRunner {
   }
 
   /**
-   * Runs a compaction task for `log`. Returns null after a disk error, which can also mean that the log was closed. The
-   * error does not take the log offline, because clients can still use a log that cannot be compacted.
+   * Runs a compaction task for `log`. Returns null if the task throws a DiskError, for example because the log was
+   * closed. The log stays online after such an error, because clients can still use a log that cannot be compacted.
    */
   async #attempt<T>(log: PartitionLog, task: () => Promise<T>): Promise<T | null> {
     try {

@@ -10,7 +10,7 @@
 export const HASH_WORDS = 4;
 
 export class KeyHash {
-  /** The words of the hash that was computed last. */
+  /** The four 32-bit words of the most recently computed hash. */
   h0 = 0;
   h1 = 0;
   h2 = 0;

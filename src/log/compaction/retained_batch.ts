@@ -39,20 +39,24 @@ export interface RetentionRules {
 export const COMPACTION = "compaction";
 
 /**
- * Judges one batch after the other. A batch may hold very many records, so that it is judged in pieces:
+ * Decides, for one batch at a time, which records survive compaction. A batch may hold very many records, so the caller
+ * checks a few at a time and lets other work run in between:
  *
  *     await filter.begin(batch);
  *     while (filter.walk(500)) await others();
  *     const kept = await filter.finish();
  *
- * The promises are there only for records that take long to compress or decompress.
+ * `begin` and `finish` return a promise only if decompressing or compressing the records is slow.
  */
 export class BatchFilter {
-  /** How many records were checked and kept. */
+  /** The number of records that were checked, and the number of records that were kept. */
   recordsRead = 0;
   recordsKept = 0;
   readonly #rules: RetentionRules;
-  /** The producers for which a transactional batch was retained after their last marker. */
+  /**
+   * The ids of the producers whose current transaction has at least one retained batch. The transaction's marker
+   * removes the id from this set.
+   */
   readonly #inTxn = new Set<Long>();
   #batch = new BatchView(new Uint8Array(0));
   /**
@@ -223,11 +227,11 @@ export class BatchFilter {
   }
 
   /**
-   * Returns an empty batch that keeps the offsets and leader epoch of `batch`.
-   *
-   * It is used for the first batch of a leader epoch, because replicas that copy the log later must learn where the
-   * epoch begins, to detect divergence (KIP-101). It is also used for the last batch of a segment, so that removed
-   * records do not look like lost records.
+   * Returns an empty batch with the offsets and leader epoch of `batch`. Compaction keeps such an empty batch in two
+   * places:
+   * - At the start of a leader epoch. Replicas that copy the log later learn from this batch where the epoch begins.
+   *   They need that offset to detect divergence (KIP-101).
+   * - At the end of a segment. Otherwise the records that compaction removed there would look like lost records.
    */
   static placeOf(batch: BatchView): BatchView {
     if (batch.recordsCount === 0 && batch.producerId < 0) return batch;
@@ -246,9 +250,9 @@ export class BatchFilter {
   }
 
   /**
-   * Decides whether to keep a transaction marker. The marker stays while any batch of its transaction stays, even an
-   * empty batch. Otherwise Kafka would treat the transaction as open. When the last batch is gone, the marker still
-   * stays for `delete.retention.ms`.
+   * Decides whether to keep a transaction marker. The marker is kept as long as any batch of its transaction is kept,
+   * even an empty batch. Without the marker, Kafka would treat the transaction as open. After the last batch is
+   * removed, the marker is kept for another `delete.retention.ms`.
    */
   #judgeControl(batch: BatchView): BatchView | null {
     const { producers, nowMs, deleteRetentionMs } = this.#rules;
@@ -288,7 +292,7 @@ export class BatchFilter {
   }
 }
 
-/** The records of a batch that stay, as ranges of its decompressed bytes. */
+/** The records of a batch that survive compaction. They are stored as byte ranges of the decompressed payload. */
 class KeptRecords {
   count = 0;
   hasTombstone = false;
@@ -305,7 +309,7 @@ class KeptRecords {
     this.#rangeWords = 0;
   }
 
-  /** Adds the current record of `cursor`, which begins at `from`. */
+  /** Adds the current record of `cursor`. `from` is the position of that record in the payload. */
   add(cursor: RecordCursor, from: number): void {
     this.count++;
     if (!cursor.hasValue) this.hasTombstone = true;
@@ -325,7 +329,7 @@ class KeptRecords {
     this.#rangeWords += 2;
   }
 
-  /** Resets {@link holds} to the first record. */
+  /** Restarts the lookups of {@link holds} at the first retained record. */
   rewind(): void {
     this.#readAt = 0;
   }

@@ -23,9 +23,9 @@ import { Segment } from "../segments/segment.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
 
 /**
- * Replaces `old` with `compacted`, which must be complete under its `.cleaned` name. Returns false and changes nothing
- * if the log was truncated or closed meanwhile. Throws DiskError. After that error, there are two possible states.
- * Either nothing has changed, or the log is offline. An offline log finishes the swap when it is next opened.
+ * Replaces the segments `old` with `compacted`, whose `.cleaned` files must be fully written. Returns false and changes
+ * nothing if the log was truncated or closed meanwhile. Throws DiskError. After that error, either nothing has changed,
+ * or the log is offline and will finish the swap when it is next opened.
  */
 export async function swapSegments(
   log: PartitionLog,
@@ -118,8 +118,9 @@ async function finishExchange(
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
-    // Saves the inventory (the list of segment sizes) at once. Until then, the `.deleted` file is the only evidence
-    // that the segment's size changed on purpose. The next swap of this segment would overwrite that file.
+    // Saves the inventory file, which lists the expected segment sizes, at once. While the inventory has the old size,
+    // only the `.deleted` file shows that the smaller segment is not damaged. The next swap of this segment would
+    // overwrite the `.deleted` file.
     await log.saveInventory();
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
@@ -162,8 +163,8 @@ export function* finishSwaps(
 
 /**
  * Returns the base offsets of the `.swap` segments that are ready to replace their originals. Kafka may split one
- * segment into several new ones. In that case the original stays valid until the first of the new segments is also
- * complete.
+ * segment into several new segments, and renames the first of them to `.swap` last. So a `.swap` segment is not ready
+ * while a `.cleaned` segment with a lower base offset exists.
  */
 function completeSwaps(names: readonly string[]): number[] {
   const basesOf = (suffix: string) =>
@@ -173,11 +174,12 @@ function completeSwaps(names: readonly string[]): number[] {
 }
 
 function removeSegmentFiles(context: LogContext, directory: string, baseOffset: number): void {
-  // The `.log` file is removed last. If the removal is interrupted, the `.log` file still leads to the segment's other
-  // files.
+  // Removes the `.log` file last. If a crash interrupts the removal, the next start finds the segment by its `.log`
+  // file, so no index file is left without a segment.
   for (const suffix of SEGMENT_FILE_SUFFIXES.toReversed()) {
     const path = offsetPath(directory, baseOffset, suffix);
-    // Renames the `.log` file to `.deleted`, so that the inventory check can see that it was deleted on purpose.
+    // Renames the `.log` file to `.deleted`, so that the startup check for missing segments knows that the deletion was
+    // intended.
     if (suffix === LOG_SUFFIX) context.disk.rename(path, path + DELETED_SUFFIX);
     else context.disk.remove(path);
   }

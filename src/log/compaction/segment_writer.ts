@@ -1,6 +1,7 @@
 /**
  * Writes the batches of a compacted segment in large blocks, and builds the segment's indexes. If there is only one
- * source segment, nothing is written until a batch changes. Large parts of a log often need no change.
+ * source segment, writing starts only when compaction first changes a batch. This avoids copying the many segments that
+ * need no change.
  */
 
 import { assert } from "../../core/assert.ts";

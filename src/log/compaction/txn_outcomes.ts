@@ -1,7 +1,7 @@
 /**
- * The outcomes of the transactions in a part of a log, read from their markers. Records of aborted transactions are
- * removed at once, and do not replace earlier values of their key. A marker is ignored until it is durable. If a crash
- * lost the marker, the transaction could end differently.
+ * Reads the transaction markers in a part of a log, to tell which transactions were aborted. Compaction removes aborted
+ * records at once, and keeps the earlier values of their keys. A marker counts only when it is durable, because the
+ * transaction could end differently if a crash lost the marker.
  */
 
 import { addTo, partitionPoint } from "../../core/collections/lists.ts";

@@ -10,9 +10,9 @@ export interface OffsetRange {
 
 /** The states of a damaged offset range, in order from detection to resolution. */
 export const DAMAGE_KINDS = [
-  /** A whole segment that has to be checked. */
+  /** The range is a whole segment that may be damaged and is not checked yet. */
   "suspect",
-  /** Like "suspect", for a segment whose file has become shorter or was removed. */
+  /** Like "suspect", but the segment's file is shorter than expected or is missing. */
   "shortened",
   /** The check found no valid batch for these offsets. */
   "missing",
@@ -64,13 +64,16 @@ export function isReported(range: DamagedRange): boolean {
 export class LogIntegrity implements SavedDamage {
   expectedEnd: number;
   /**
-   * False if the previous process did not close the log. The newest records may then be missing, and there is no way to
-   * detect that.
+   * False if the newest records may be missing, for example because the previous process did not close the log. Such a
+   * loss cannot always be detected from the local files.
    */
   isEndProven = true;
-  /** The leader epochs that were last saved to disk before the log lost its end. Set only after such a loss. */
+  /**
+   * Set only if the newest records were missing when the log was opened. Holds the entries that the leader epoch
+   * checkpoint had at that time, which may include the epochs of the missing records.
+   */
   formerEpochs: readonly EpochEntry[] = [];
-  /** An operator has accepted the loss of the records that are missing now. */
+  /** True if an operator has accepted that the currently missing records may be lost permanently. */
   isLossAccepted = false;
   /** Counts the repairs that have changed a segment or the end of the log. */
   repairs = 0;
@@ -134,8 +137,8 @@ export class LogIntegrity implements SavedDamage {
   }
 
   /**
-   * Called when the log was truncated at `offset`. `expectedEnd` is the end offset that the log should have; it is
-   * usually 0.
+   * Called when the log was truncated at `offset`. `expectedEnd` is usually 0. If records are missing at the new end of
+   * the log, it is the end offset that the log should have.
    */
   onTruncated(offset: number, expectedEnd: number): void {
     this.remove({ from: offset, to: Infinity }, ...DAMAGE_KINDS);

@@ -4,9 +4,11 @@
  * directory. This reveals missing records without reading any batches. A log has no inventory if it has only one
  * segment, no damage and no aborted-transaction index. Kafka ignores the file.
  *
- * The inventory lists only data that would survive a crash. A segment is added only when it is durable. A truncation
- * saves the inventory before it removes data. Retention and compaction first rename a segment to `.deleted`, which
- * shows that the removal is intended. They remove that file only after the inventory is saved without the segment.
+ * Three rules prevent a false report of missing records after a crash:
+ * - A segment is added to the inventory only when the segment is durable.
+ * - A truncation saves the inventory before it removes data.
+ * - Retention and compaction first rename a segment to `.deleted`, which shows that the removal is intended. They
+ *   delete the renamed file only after they have saved an inventory without the segment.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -27,8 +29,8 @@ export interface Holdings extends SavedDamage {
    */
   readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
   /**
-   * The first segment that is not closed, and the log end offset at the time the file was saved. The data of this
-   * segment may not be durable.
+   * The first segment after the `closed` segments; its data may not be durable yet. `writtenTo` is the log end offset
+   * at the time when the inventory was saved.
    */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
   /**
@@ -126,9 +128,9 @@ export class Inventory {
       this.#saved = holdings;
     } catch (error) {
       if (!(error instanceof DiskError && error.code === "no-space")) throw error;
-      // The disk is full, but retention must still work. So the inventory is removed instead of saved. If the log has
-      // damage, the old inventory is kept. That stale file may report too much damage, but a missing file would hide
-      // the damage.
+      // The disk is too full to save the inventory. Retention waits for this save before it frees space, so the
+      // inventory file is removed instead. But a damaged log keeps its old inventory file: an outdated file may report
+      // too much damage, whereas a missing file would hide the damage.
       if (holdings.ranges.length > 0 || holdings.expectedEnd > 0) return;
       disk.remove(path);
       await disk.syncDirectory(directory);
@@ -145,7 +147,8 @@ export class Inventory {
     const aborted = (this.#isClosing ? list : settled)
       .map(({ baseOffset, abortedTxns }) => ({ baseOffset, crc: abortedTxns?.crc ?? 0 }))
       .filter(({ crc }) => crc !== 0);
-    // Keeps the saved checksum of the open segment. Otherwise the file would have to be saved at every start.
+    // Reuses the saved checksum of the open segment's aborted-transaction index. If the checksum were dropped, the
+    // inventory would differ from its file and would be rewritten at every start.
     const ofOpen = this.#isClosing ? [] : this.#saved?.aborted.filter((one) => one.baseOffset === baseOffset);
     return {
       closed: settled.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),

@@ -48,14 +48,14 @@ export function checkInventory({ closed, open }: Holdings, found: FoundFiles): I
   // Segments with a `.deleted` file were deleted or replaced on purpose, so they do not count as damage.
   const deleted = sizesOf(found, LOG_SUFFIX + DELETED_SUFFIX);
   const bases = [...segments.keys()].sort((a, b) => a - b);
-  // Reads the first offset from the leader epoch file. If the log start offset is at the beginning of a segment, Kafka
-  // records that offset only in this file.
+  // Also takes the log start offset from the leader epoch file. When the start offset is the base offset of a segment,
+  // Kafka omits it from the start offset checkpoint.
   const firstOffset = Math.min(found.epochs[0]?.startOffset ?? 0, bases[0] ?? Infinity);
   const startOffset = Math.max(found.logStartOffset, firstOffset);
   const later = bases.filter((baseOffset) => baseOffset > open.baseOffset);
-  // Ignores the inventory if a segment below the recovery point is not listed in it. Sluice always lists a segment
-  // before the recovery point passes that segment. So an unlisted segment means that Kafka or an older Sluice release
-  // has used this log.
+  // Ignores an outdated inventory: one that does not list a segment below the recovery point. Sluice always adds a
+  // segment to the inventory before the recovery point passes that segment. So Kafka or an older Sluice release must
+  // have written to this log since the inventory was saved.
   if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
   const absent: number[] = [];
   const damage: InventoryFindings["damage"][number][] = [];

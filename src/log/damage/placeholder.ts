@@ -8,8 +8,8 @@ import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { OffsetRange } from "./integrity.ts";
 
 /**
- * This timestamp identifies a placeholder. It is also old enough for retention to remove the placeholder. That happens
- * once the loss is accepted and all earlier records are gone.
+ * The timestamp of every placeholder batch, by which placeholders are recognized. It is also so old that retention
+ * removes a placeholder as soon as an operator has accepted the loss and all earlier records are deleted.
  */
 const TIMESTAMP_MS = 0;
 

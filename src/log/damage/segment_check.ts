@@ -20,8 +20,8 @@ export interface Gap extends OffsetRange {
   readonly position: number;
   readonly endPosition: number;
   /**
-   * The reason why the bytes in this gap count as damaged. It is null if only offsets are missing, as after a
-   * compaction.
+   * The reason why the bytes in this gap are invalid. Null if the gap has no invalid bytes and only skips offsets, as
+   * after a compaction.
    */
   readonly fault: string | null;
 }
@@ -45,8 +45,8 @@ export interface SegmentFindings {
 
 export interface SegmentCheckOptions {
   /**
-   * Selects which offset gaps are reported if they contain no damaged bytes. A compacted segment may have millions of
-   * such harmless gaps.
+   * Returns true if a gap that only skips offsets, without invalid bytes, should be reported. The filter is needed
+   * because a compacted segment may have millions of harmless gaps.
    */
   readonly isWanted?: (gap: OffsetRange) => boolean;
   /** Called with the position that the check has reached. */
@@ -73,8 +73,8 @@ export function* checkSegment(
       if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
       else fault ??= WRONG_OFFSET;
     }
-    // Leaves batches in place if their only fault is repeated offsets (KAFKA-3919). In that case no records are
-    // missing.
+    // Batches that only repeat earlier offsets (KAFKA-3919) do not count as a fault, because no records are missing. A
+    // repair leaves these batches in the file.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
     else if (from < to && isWanted({ from, to })) {
       gaps.push({ from, to, position, endPosition: position, fault });

@@ -19,8 +19,8 @@ import { placeholderFor } from "./placeholder.ts";
 import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
 
 /**
- * The result of a search for a copy of missing batches. The result applies from the start of the requested range up to
- * the offset `to`.
+ * The result of a search for a copy of missing batches. A result may cover only the first part of the requested offset
+ * range: it ends before the offset `to`.
  */
 export type Copy =
   /** A copy was found and verified. `batches` is empty if compaction has removed the records. */
@@ -36,8 +36,8 @@ export type CopySource = (range: OffsetRange) => Promise<Copy>;
 interface RepairOptions {
   readonly source: CopySource;
   /**
-   * True if this is the only replica. A batch with a wrong leader epoch is then left unchanged, because no follower
-   * reads the epochs.
+   * True if this log is the partition's only replica. A batch with a wrong leader epoch is then not corrected, because
+   * only followers use the epochs in batches.
    */
   readonly isAlone?: boolean;
 }
@@ -137,7 +137,7 @@ class SegmentRepair {
         ...{ baseOffset: this.#old.baseOffset, sizeBytes: 0, createdMs: this.#old.createdMs },
         suffix: CLEANED_SUFFIX,
       });
-      // Pins the segment, so that the pool does not evict its indexes before they are written to their files.
+      // Pins the segment, so that the segment pool does not evict the new indexes from memory before they are saved.
       repaired.pins++;
       try {
         await runSteps(this.#write(repaired, gaps), work);
@@ -186,11 +186,11 @@ class SegmentRepair {
     const lost = integrity.within(span, "lost");
     integrity.remove(span, "suspect", "shortened", "missing");
     integrity.add({ ...span, kind: "repaired" });
-    // Clears the lost ranges if the segment no longer has placeholders. In that case an operator must have restored the
-    // file.
+    // Lost records are replaced by empty placeholder batches. If these placeholders are gone, an operator must have
+    // restored the original file, so the records no longer count as lost.
     if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
-    // Marks the ranges of placeholders as lost. An earlier repair may have written them and then crashed before it
-    // recorded the loss.
+    // Marks the offsets of placeholder batches as lost. An earlier repair may have written the placeholders, and
+    // crashed before it recorded the loss.
     for (const range of placeholders) {
       if (range.to > log.logStartOffset && known.some((one) => overlaps(one, range))) log.noteLost(range);
     }
@@ -241,7 +241,7 @@ class SegmentRepair {
     yield* rebuildIndexes(repaired, log.config.indexIntervalBytes, this.#span.to);
     repaired.abortedTxns = this.#old.abortedTxns;
     repaired.seal();
-    // Copied bytes are not trusted yet: the next reader verifies them.
+    // Marks all bytes of the new file as unverified, so that the next read verifies their checksums.
     repaired.writtenFrom = repaired.sizeBytes;
     const damaged = gaps.filter(({ position, endPosition }) => position < endPosition);
     if (damaged.length === 0) return;
@@ -267,7 +267,8 @@ class SegmentRepair {
   *#fill(repaired: Segment, gap: OffsetRange): Steps<void> {
     const { epochs } = this.#log;
     const start = Math.min(Math.max(gap.from, this.#log.logStartOffset), gap.to);
-    // Deleted records need no copy. Placeholders fill their range, so that the file has no gaps.
+    // Records below the log start offset are deleted and need no copy. Empty placeholder batches take their offsets, so
+    // that the file has no offset gaps.
     if (start === gap.to) yield* this.#addPlaceholders(repaired, gap);
     for (let from = start; from < gap.to;) {
       const copy = yield* waitFor(this.#source({ from, to: gap.to }));
@@ -294,8 +295,8 @@ class SegmentRepair {
   }
 
   /**
-   * Adds one placeholder per leader epoch, so that followers learn the same epochs. Each placeholder stays within the
-   * offset range that a segment can span.
+   * Fills `range` with empty placeholder batches. Each leader epoch gets its own placeholder, so that followers learn
+   * where the epochs begin. No placeholder covers more offsets than one segment can hold.
    */
   *#addPlaceholders(repaired: Segment, range: OffsetRange): Steps<void> {
     const { epochs } = this.#log;

@@ -26,8 +26,8 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
   const newest = snapshots.at(-1) ?? 0;
   const onDamage = (reason: string, baseOffset: number) => log.noteDamage(reason, baseOffset);
   /**
-   * Replays batches into the producer state `into`. The replay starts at the last producer snapshot that precedes the
-   * segments listed in `unknown`. Also rebuilds the aborted-transaction indexes of those segments.
+   * Replays batches into the producer state `into`, and rebuilds the aborted-transaction indexes of the segments in
+   * `unknown`. The replay starts at the last producer snapshot before these segments.
    */
   function* replay(into: ProducerState, unknown: readonly Segment[], to: number): Steps<void> {
     const before = unknown.map(({ abortedTxns }) => abortedTxns);
@@ -40,8 +40,8 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
     }
   }
   const changed = segments.filter((segment) => log.endOf(segment) > newest);
-  // Keeps the index entries from before the damage. Even if an abort marker is lost, the records of its transaction
-  // must stay hidden.
+  // Merges the rebuilt aborted-transaction index with the entries from before the damage. An abort marker may have been
+  // lost, but the records of its transaction must stay hidden from read_committed consumers.
   for (const segment of segments) {
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (span.to > newest || integrity.within(span, "repaired").length === 0) continue;

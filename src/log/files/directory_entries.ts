@@ -49,8 +49,9 @@ export function isMarked(name: string, mark: DirectoryMark): boolean {
 }
 
 /**
- * Returns the possible original names of a directory that was renamed as deleted or stray. If the rename truncated the
- * topic name, the matching entries of `names` are returned.
+ * Returns the names that a `-delete` or `-stray` directory may have had before it was renamed. Usually there is one
+ * such name. But the rename may have shortened a long topic name; the result is then all entries of `names` that match
+ * the shortened name.
  */
 export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {
   if (!isMarked(marked, DELETE_DIRECTORY_SUFFIX) && !isMarked(marked, STRAY_DIRECTORY_SUFFIX)) return [];

@@ -39,11 +39,13 @@ export const CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
 export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 /** Contains the epoch of the broker that uses the directory, and the boot id of the operating system. */
 export const RUNNING_MARKER = ".sluice_running";
-/** A file beside the segments of a log that lists the expected segments and the known damage. */
+/** The file in a log's directory that lists the log's expected segments and its known damage. */
 export const INVENTORY = ".sluice_inventory";
 /** The file that records which segment of a data directory was scrubbed last. */
 export const SCRUB_POSITION = ".sluice_scrubbed";
-/** Records how far the wall clock has recently jumped ahead. */
+/**
+ * The file that records recent forward jumps of the wall clock, so that retention still ignores them after a restart.
+ */
 export const RETENTION_CLOCK = ".sluice_retention_clock";
 
 /** Formats `offset` as 20 digits, as in the names of segment and snapshot files. */
@@ -86,7 +88,10 @@ export function parsePartitionDirectoryName(name: string): TopicPartition | null
   return partition > 2147483647 ? null : { topic: match[1]!, partition };
 }
 
-/** Marks the old directory of a log that has moved to another data directory. A marked directory can be removed. */
+/**
+ * A marker file in the old directory of a log that has moved to another data directory. A directory with this file can
+ * be removed.
+ */
 export const MOVED_MARKER = ".moved";
 
 /**

@@ -1,8 +1,9 @@
 /**
- * A wrapper around the disk for one log. After a log is deleted, a new log can take its name at once. A flush,
- * truncation or compaction of the old log may still be running then. The wrapper keeps these operations away from the
- * new log's files. A name conflict can also give the log's directory a temporary name. The wrapper then redirects all
- * paths to that name.
+ * A wrapper around the disk for one log. It has two purposes:
+ * - After a log is deleted, a new log can take its name at once, while a flush, truncation or compaction of the old log
+ *   is still running. The wrapper makes the old log's operations fail, so that they cannot touch the new log's files.
+ * - The log's directory may have a temporary name, because its normal name is in use. The wrapper then redirects all
+ *   paths to the temporary name.
  */
 
 import {

@@ -1,6 +1,7 @@
 /**
- * Reads all batches of a file in bounded memory and says where and why one is not sound. Unlike recovery, which cuts
- * a log at the first fault, it continues after a damaged batch whose end is known.
+ * Reads all batches of a file in bounded memory, and reports the position and fault of each invalid batch. Recovery
+ * truncates a log at the first fault. This reader instead continues after a damaged batch, if the end of that batch is
+ * known. Usage:
  *
  *     do while (reader.take()) use(reader.batch); while (await reader.more());
  */

@@ -110,8 +110,9 @@ async function verifySegments(
       report.damage(path, `offsets ${nextOffset} to ${baseOffset - 1} are missing before it`);
     }
     const next = bases[index + 1];
-    // Decides whether the segment's end and indexes may be incomplete. If the broker is running, that is also possible
-    // for any segment of a compacted log. Compaction replaces a segment and its indexes one file at a time.
+    // True if the segment may end with a partial batch or have stale indexes, without being damaged. That is normal for
+    // the segments that were still being written. While the broker runs, it is also normal for every segment of a
+    // compacted log, because compaction replaces a segment and its indexes one file at a time.
     const isUnfinished = (isLive && (next === undefined || isCompacted)) ||
       (options.isUnclean && (next === undefined || next > recoveryPoint));
     const found = await verifySegment({
@@ -133,8 +134,8 @@ async function verifySegments(
 }
 
 /**
- * Compares the files with the inventory, which lists the expected closed segments and the damage that the broker
- * already knows.
+ * Compares the partition's files with its inventory file. The inventory lists the expected closed segments, and the
+ * damage that the broker has already found.
  */
 function compareInventory(
   options: VerifyPartitionOptions,

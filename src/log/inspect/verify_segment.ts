@@ -46,7 +46,10 @@ export interface VerifySegmentOptions {
   readonly endOffset: number | undefined;
   /** From `leader-epoch-checkpoint`. */
   readonly epochs: readonly EpochEntry[];
-  /** Whether later epochs may be missing from the checkpoint. A broker writes them only when it flushes the log. */
+  /**
+   * True if the newest leader epochs may be missing from `epochs`. A broker saves the epoch checkpoint only when it
+   * flushes the log.
+   */
   readonly lacksEpochs: boolean;
   /** A broker uses the directory now and may have removed the segment meanwhile. */
   readonly isLive: boolean;
@@ -99,12 +102,15 @@ class Verification {
   #isCut = false;
   /** The exclusive upper limit for offsets in this segment. */
   readonly #endOffset: number;
-  /** The previous batch, if there was an offset gap before it. The gap begins at `from`. */
+  /**
+   * The previous batch, if it came after an offset gap; otherwise null. `from` is the first offset of the gap. The next
+   * batch shows whether the gap is real or the base offset of this batch is corrupt.
+   */
   #early: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null = null;
   readonly #misplaced = new MisplacedBatches();
   /**
-   * The misplaced batches that are not reported yet. `isElsewhere` is true if another segment of the log may have the
-   * same offsets.
+   * The batches with wrong offsets that are not reported yet. `isElsewhere` is true if a batch's offsets may also occur
+   * in another segment of the log.
    */
   readonly #oddities: (Damage & { readonly isElsewhere: boolean })[] = [];
   /** The index of the epoch entry that applies to the current offset. */
@@ -127,8 +133,8 @@ class Verification {
       counts.bytes = before + reader.readBytes;
     } while (await reader.more());
     counts.bytes = before + size;
-    // Reports the remaining misplaced batches. This check does not detect records that are missing from the end of the
-    // log. A later comparison with the high watermark detects them.
+    // Reports the remaining batches with wrong offsets. Records that are missing from the end of the log are not
+    // detected here, but later, by a comparison with the high watermark.
     this.#tellMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
     // Skips the final index checks after damage, because the indexes may correctly refer to batches beyond the damage.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
@@ -182,8 +188,8 @@ class Verification {
   }
 
   /**
-   * Checks the previous batch again if an offset gap came before it. If the offsets of the current batch fit into that
-   * gap, then the previous batch is misplaced.
+   * Checks the previous batch again if it came after an offset gap. If the current batch continues at the lower offsets
+   * from before the gap, then the base offset of the previous batch is wrong.
    */
   #checkEarly(followingOffset: number): void {
     if (this.#early === null) return;
@@ -204,8 +210,8 @@ class Verification {
   }
 
   /**
-   * Reports the collected misplaced batches. They count as damage if records may be missing, and as notes otherwise.
-   * `to` is the first offset of the next correctly placed batch.
+   * Reports the batches with wrong offsets that were collected so far. Reports them as damage if records may be
+   * missing, and otherwise as notes. `to` is the first offset of the next batch with correct offsets.
    */
   #tellMisplaced(to: number): void {
     const { report } = this.#options;

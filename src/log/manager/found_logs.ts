@@ -98,8 +98,8 @@ export class LogSearch {
     for (const name of names) {
       if (directory.unopened.has(name)) continue;
       const saved = savedOf(name);
-      // After a possible power cut, only the flushed records are expected to exist. If a new log was never flushed, a
-      // power cut can lose its whole directory.
+      // After a possible power cut, expects only the flushed records to exist. So a log that was never flushed is not
+      // reported as lost, because a power cut can lose its whole directory.
       const highWatermark = lastEnd === "unknown"
         ? Math.min(saved.highWatermark, saved.recoveryPoint)
         : saved.highWatermark;

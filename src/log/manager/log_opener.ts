@@ -24,7 +24,7 @@ export interface LogOpenerParts {
   readonly scheduler: LogScheduler;
   /** The configuration of a topic's logs, as far as it is known when the logs are opened. */
   readonly configOf: (topic: string) => LogConfig;
-  /** Called when a log has lost more data than would be expected after a kill or a power cut. */
+  /** Called when a log is missing records, and a normal kill or power cut does not explain the loss. */
   readonly onLoss: () => void;
 }
 
@@ -71,16 +71,18 @@ export class LogOpener {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
     const path = join(directory.path, name);
-    // Ignores the saved offsets if the log has already moved to another data directory. These offsets may belong to a
-    // copy that was moving back to this directory.
-    // A power cut can lose the marker, so such a copy counts as a marker too.
+    // Ignores the saved offsets if this directory is left over from a finished move to another data directory. The
+    // offsets may belong to a newer copy of the log that was being moved back here. The `.moved` marker file identifies
+    // a leftover directory. A power cut can lose that marker, so a copy in the same data directory is accepted as
+    // evidence too.
     const hasCopy = found.copies.some((copy) => copy.directory === directory);
     const isLeft = found.logs.length > 1 && (hasCopy || disk.exists(join(path, MOVED_MARKER)));
     const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
     const log = yield* this.#openFiles({ ...one, saved }, disk, {
       directory: path,
       config: this.#parts.configOf(found.topic),
-      // Removes the running marker after a data loss, because a replica that lost records must not count as in sync.
+      // After a data loss, removes the marker file that tells the next start that no data was lost. A replica that has
+      // lost records must not count as in sync.
       onLoss: () => {
         this.#parts.onLoss();
         directory.removeRunningMarker();
@@ -159,9 +161,11 @@ export class LogOpener {
 }
 
 /**
- * Compares two logs of the same partition. The result is positive if `a` should be kept. The topic ids differ if the
- * topic was recreated while a disk was missing; then the newer topic wins. With equal ids, the higher leader epoch
- * wins. The next criterion is the higher end offset. Finally, the log without a moved marker wins.
+ * Compares two logs of the same partition. The result is positive if `a` should be kept. The criteria, in this order:
+ * - The newer topic. The topic ids differ if the topic was recreated while a disk was missing.
+ * - The higher leader epoch.
+ * - The higher end offset.
+ * - The directory that has no `.moved` marker file.
  */
 function compareLogs(a: Opened, b: Opened): number {
   const [idOfA, idOfB] = [a.log.topicId, b.log.topicId];

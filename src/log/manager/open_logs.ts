@@ -103,8 +103,8 @@ export class OpenLogs {
   }
 
   /**
-   * Makes lookups by name return `next` instead of `current`. `next` must already be attached. `current` stays open for
-   * running reads.
+   * Makes lookups by name return `next` instead of `current`. `next` must already be registered with {@link attach}.
+   * `current` stays open, so that reads in progress can finish.
    */
   replace(current: PartitionLog, next: PartitionLog): void {
     this.directoryOf(current).logs.delete(current.name);

@@ -51,10 +51,10 @@ export class UncheckedLogs {
   readonly #parts: UncheckedLogsParts;
   /** The logs that still need recovery, by name, in the default order of recovery. */
   readonly #logs = new Map<string, Unchecked>();
-  /** The unchecked logs that were requested. */
+  /** The logs that still need recovery and that a caller has asked for with {@link want}. */
   readonly #wanted = new Set<Unchecked>();
   readonly #running = new Map<Unchecked, Promise<void>>();
-  /** Logs whose disk has failed: the next start tries them again. */
+  /** The logs that were not recovered because their disk failed. The next start tries again. */
   readonly #lost = new Map<string, Unchecked>();
   #isStopped = false;
 
@@ -156,9 +156,9 @@ export class UncheckedLogs {
   }
 
   /**
-   * Returns true if the recovery of `next` may start now. Normally only one recovery runs at a time. A requested log
-   * has two exceptions. It does not wait for a log that nobody requested, and it does not wait for a log of more than
-   * twice its size.
+   * Returns true if the recovery of `next` may start now. Normally only one recovery runs at a time. But if a request
+   * is waiting for `next`, then two kinds of running recoveries do not delay it: logs that no request is waiting for,
+   * and logs that are more than twice as large as `next`.
    */
   #mayBegin(next: Unchecked): boolean {
     const running = [...this.#running.keys()];

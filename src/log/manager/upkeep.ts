@@ -23,8 +23,8 @@ export interface UpkeepIntervals {
    */
   readonly checkpointIntervalMs?: number;
   /**
-   * The recovery points are saved before the interval ends if this many bytes of rolled segments have become durable;
-   * 256 MiB by default.
+   * The recovery point checkpoint is saved early, without waiting for its interval, after this many bytes of rolled
+   * segments have been synced; 256 MiB by default.
    */
   readonly checkpointBytes?: number;
   /** `replica.high.watermark.checkpoint.interval.ms`; 5 s by default. */
@@ -87,9 +87,9 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 }
 
 /**
- * Flushes logs that were not flushed for a while. This limits how far back recovery must go after a power cut. One log
- * at a time is fast enough: the operating system has already written most of the data, and no client is waiting. Also
- * saves inventory files that are out of date.
+ * Flushes logs that were not flushed for a while. This limits how much data recovery must scan after a power cut.
+ * Flushing one log at a time is fast enough: the operating system has already written most of the data, and no client
+ * is waiting. Also saves each log's list of segments (its inventory file) if that list is out of date.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {

@@ -115,8 +115,8 @@ export class FutureLogs {
   }
 
   /**
-   * Cleans up the moves of a deleted partition. Removes any unfinished copy, and the old log of any finished move. A
-   * new log with this name may be placed in the data directory of either one.
+   * Called when a partition is deleted. Removes the copy of an unfinished move, and the old log of a finished move.
+   * Both must go now, because a new log with the same name may be created in their data directories.
    */
   forget(name: string): void {
     this.drop(name);
@@ -214,7 +214,10 @@ export class FutureLogs {
 /** How long the old log stays open after a move, so that running reads can finish. */
 const OPEN_READS_MS = 1_000;
 
-/** Restarts a copy at `offset`, with the producer state that the original log had before that offset. */
+/**
+ * Empties a copy and lets it start at `offset`. Gives the copy the producer state that the source log had before that
+ * offset.
+ */
 export function beginAnew(
   copy: PartitionLog,
   current: PartitionLog,
@@ -229,7 +232,7 @@ export function beginAnew(
  */
 export async function matchLogs(copy: PartitionLog, current: PartitionLog): Promise<void> {
   const { epochs, logEndOffset, logStartOffset } = copy;
-  // Restarts an empty copy, because it may lack the producer state of the source log.
+  // Resets an empty copy, so that it gets the producer state of the source log. The copy may not have that state yet.
   if (logEndOffset === logStartOffset) return await beginAnew(copy, current);
   const common = epochs.latestEpoch < 0
     ? logEndOffset

@@ -91,8 +91,8 @@ export class LogMover {
 
   async #run(log: PartitionLog, copy: PartitionLog): Promise<void> {
     const { timers } = log.context;
-    // Starts at -1, which forces a first comparison of the copy with the log. The log may have been truncated since the
-    // copy was opened.
+    // The log's truncation count when the copy was last compared with the log. The initial -1 forces a first
+    // comparison, because the log may have been truncated since the copy was opened.
     let truncations = -1;
     try {
       while (this.#isWanted(log, copy)) {

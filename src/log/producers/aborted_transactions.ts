@@ -5,7 +5,7 @@ import type { PartitionLog } from "../partition_log.ts";
 
 /**
  * Returns the aborted transactions that have records between `offset` and `read.endOffset`, ordered by their last
- * offset. Computing `read.endOffset` may scan the batches, so that property is read only if there are aborted
+ * offset. `read.endOffset` may be a slow getter that scans batches. It is not accessed if the log has no aborted
  * transactions.
  */
 export function abortedTransactions(
@@ -24,8 +24,8 @@ export function abortedTransactions(
     for (let at = abortedTxns.ceiling(offset); at < abortedTxns.count; at++) {
       const entry = abortedTxns.at(at);
       if (entry.firstOffset < endOffset) found.push(entry);
-      // Stops the search. The transactions of all later entries began at or after this entry's last stable offset. That
-      // offset is beyond the range that is being read.
+      // `lastStableOffset` is the last stable offset at the time of this abort, so no transaction that was aborted
+      // later began before it. If it is beyond the range that is being read, no later entry can match.
       if (entry.lastStableOffset >= endOffset) return found;
     }
   }

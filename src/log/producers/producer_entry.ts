@@ -92,8 +92,8 @@ export class ProducerEntry {
   }
 
   /**
-   * Reconstructs the state that the producer had before `offset`, using its remembered batches. Returns null if the
-   * producer may not have existed before that offset.
+   * Reconstructs the state that the producer had before `offset`, from its remembered batches. Returns null if it has
+   * remembered batches but none of them ends before `offset`. The producer may not have existed at that point.
    */
   before(offset: number): ProducerEntry | null {
     const then = this.copy();

@@ -88,7 +88,8 @@ export function endTxnMarkerOf(batch: BatchView): EndTxnMarker | null {
     if (type !== "Abort" && type !== "Commit") return null;
     return { aborted: type === "Abort", coordinatorEpoch: readEndTxnMarker(cursor.value) };
   } catch {
-    // Treats an undecodable control batch as "not a marker". Its CRC is correct, so it is not corrupt.
+    // Treats an undecodable control batch as "not a marker". This is not disk corruption, because the batch's CRC is
+    // correct.
     return null;
   }
 }
@@ -289,8 +290,8 @@ export class ProducerState {
     entry.addBatch(batch, lastOffset);
     if (!batch.isTransactional) return null;
     if (this.#guards.size > 0) this.#guards.delete(producerId);
-    // Only a batch with records opens a transaction. In earlier versions, compaction could keep an empty transactional
-    // batch but remove its marker.
+    // An empty batch does not open a transaction. Earlier versions of compaction could keep an empty transactional
+    // batch but remove its marker, so that transaction would never end.
     if (entry.currentTxnFirstOffset < 0 && batch.recordsCount > 0) {
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(producerId, firstOffset);
@@ -400,9 +401,10 @@ const NOT_SEARCHED = -2;
 const LAST_EPOCH = 32767;
 
 /**
- * Returns true if a marker with the producer's current epoch is late and would end the wrong transaction. In
- * transaction version 2, a marker ends a transaction of a lower epoch. An open transaction with the same epoch as the
- * marker must therefore have begun later. If no transaction is open, the marker is a harmless retry.
+ * Called for a marker that has the producer's current epoch. Returns true if the marker is late and would end the wrong
+ * transaction. In transaction version 2, a marker has a higher epoch than the transaction that it ends. So an open
+ * transaction with the marker's epoch is a later transaction. If no transaction is open, the marker is a harmless
+ * retry.
  */
 function isOfLaterTxn(entry: ProducerEntry): boolean {
   return entry.currentTxnFirstOffset >= 0 && entry.producerEpoch < LAST_EPOCH;
@@ -414,8 +416,8 @@ export function checkBatch(entry: ProducerEntry | undefined, batch: BatchView): 
   if (entry === undefined || entry.producerEpoch < 0) return null;
   const { producerEpoch } = batch;
   if (producerEpoch < entry.producerEpoch) return "invalid-producer-epoch";
-  // Checks the sequence. The first batch of a new epoch must have sequence 0. The same applies if the epoch has only
-  // markers so far, because its last sequence is then -1.
+  // Checks the sequence. The first batch of a new epoch must have sequence 0. If the current epoch has only markers so
+  // far, its last sequence is -1, so `isNext` also expects sequence 0.
   const isNext = producerEpoch > entry.producerEpoch
     ? batch.baseSequence === 0
     : entry.isNext(batch.baseSequence);

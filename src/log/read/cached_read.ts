@@ -89,7 +89,8 @@ export function readCached(
   if (isLarge && !options.minOneBatch) return NO_RECORDS;
   if (!header.isCached(position, isLarge ? sizeBytes : options.maxBytes)) return null;
   const { to, endOffset } = isLarge ? endOf(header) : findEnd(header, { ...options, index });
-  // Leaves the read to the cold path if the checksums of this range were never verified. The cold path verifies them.
+  // Returns null if the checksums of this range are not verified yet. The caller then reads from the disk, and that
+  // read verifies them.
   if (!segment.isSound(position, to)) return null;
   const isIntact = () => log.truncations === truncations;
   const records = new FileRecords({ segment, position, byteLength: to - position, endOffset, isIntact });

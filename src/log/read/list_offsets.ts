@@ -82,8 +82,8 @@ function* findLargest(
 }
 
 /**
- * Runs the timestamp lookup `find`, and handles disk errors and damage. With `isFirstMatch`, damage after the found
- * record is ignored.
+ * Runs the timestamp lookup `find`, and handles disk errors and damaged records. If `isFirstMatch` is true, the lookup
+ * wants the first matching record, so damage after that record does not affect the result.
  */
 async function search(
   log: PartitionLog,

@@ -86,7 +86,7 @@ async function readFrom(
     const next = last instanceof SegmentDamage ? null : endOfEmpty(last);
     if (next === null) return last;
     const more = await readNext(log, next, maxBytes, options);
-    // If no batch follows, returns the empty batches. They show the reader how far the log reaches.
+    // If no readable batch follows, returns the empty batches, so that the consumer can advance past their offsets.
     if (more instanceof SegmentDamage || more.length === 0) return last;
     last = more;
   }

@@ -14,7 +14,8 @@ import {
 } from "./log_read.ts";
 
 /**
- * New appends are cached if a reader is within this many bytes of the log end, because that reader will soon need them.
+ * Appended records are cached in memory if a reader is within this many bytes of the log end, because that reader will
+ * soon fetch them.
  */
 const NEAR_END_BYTES = 8 * 1024 * 1024;
 
@@ -47,8 +48,8 @@ export function readLog(
 }
 
 /**
- * Reads records from the page cache. Returns null if they are not cached or the read fails; the caller must then do a
- * cold read.
+ * Reads records from the page cache. Returns null if they are not cached or the read fails. The caller must then read
+ * them from the disk asynchronously.
  */
 function tryCached(log: PartitionLog, options: CachedReadOptions): LogRead | null {
   if (log.isBusy) return null;

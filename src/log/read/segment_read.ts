@@ -154,7 +154,7 @@ class OffsetSearch {
 
   /**
    * Returns true if the requested offset may be inside a batch that was skipped because of wrong offsets. `to` is the
-   * first offset of the next correctly placed batch.
+   * first offset of the next batch with correct offsets.
    */
   isMissing(to: number): boolean {
     const mayBe = this.#misplaced.mayFill({ from: this.nextOffset, to });
@@ -181,8 +181,8 @@ class OffsetSearch {
         if (lastOffset >= this.#offset) {
           if (baseOffset <= this.#offset) return true;
           if (isMissing) return MISSING;
-          // Verifies the checksum of the previous batch before accepting an offset gap. If corruption had lowered the
-          // last offset of that batch, the result would look like a gap.
+          // The requested offset seems to lie in an offset gap. Verifies the checksum of the previous batch, because a
+          // corrupt last offset in that batch would look like a gap too.
           const isHidden = previousAt >= 0 && verifyBatch(bytes, previousAt) === "crc mismatch";
           return isHidden ? MISSING : true;
         }
@@ -191,7 +191,7 @@ class OffsetSearch {
       previousAt = at;
       batch.at = at + batch.sizeBytes;
     }
-    // A read that makes no progress means that the file is shorter than the segment.
+    // If not even the first header is in the buffer, the file is shorter than the segment's recorded size.
     return batch.at > 0 ? false : SHORTENED;
   }
 

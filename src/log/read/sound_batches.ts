@@ -10,7 +10,7 @@ import type { KnownEpochs } from "../files/leader_epoch_cache.ts";
 
 /** Where to look for batches in a buffer, and what must be true of them. */
 export interface BatchesWanted {
-  /** The start of the first batch, which is known to be correctly placed. */
+  /** The position of the first batch. The offsets of that batch are known to be correct. */
   readonly from: number;
   /** The maximum total size of the returned batches. */
   readonly maxBytes: number;
@@ -25,9 +25,9 @@ export interface BatchesWanted {
 }
 
 /**
- * Verifies the batches in `bytes`. Returns the position where they end, or a description of the damage. If one batch is
- * damaged, the valid batches before it are not returned either. The damaged batch may be the abort marker of their
- * transaction.
+ * Verifies the batches in `bytes`. Returns the position where they end, or a description of the damage. One damaged
+ * batch fails the whole read, including the valid batches before it. The damaged batch may be an abort marker, and
+ * those earlier batches may belong to the aborted transaction.
  */
 export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
   const { from, upTo, remaining, endOffset, epochs } = wanted;
@@ -41,8 +41,9 @@ export function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | s
     if (end > from) {
       const leavesGap = firstOffsetOf(batch, nextOffset) > nextOffset;
       const following = leavesGap ? offsetAt(bytes, end + batch.sizeBytes, remaining) : null;
-      // A batch after an offset gap can be checked only with the next batch's header. If that header is not in the
-      // buffer, stops before this batch. The next read starts at this batch and can check its offsets.
+      // A batch after an offset gap may have a corrupt base offset, and only the next batch's header can reveal that.
+      // If that header is not in the buffer, the result ends before this batch. The next read starts at this batch and
+      // checks it.
       if (following === undefined) break;
       if (isMisplaced(batch, { from: nextOffset, to: endOffset }, following)) break;
     }

@@ -12,8 +12,8 @@ import type { Segment } from "../segments/segment.ts";
 const SMALLEST_CHUNK_BYTES = 4 * 1024;
 const LARGEST_CHUNK_BYTES = 1024 * 1024;
 /**
- * A log is no longer cached once this many bytes were appended and nobody has read its end. Caching resumes with the
- * next read.
+ * Caching stops for a log after this many bytes were appended without any read near the log end. Caching resumes with
+ * the next such read.
  */
 const UNREAD_BYTES = 16 * 1024 * 1024;
 /**
@@ -28,8 +28,8 @@ const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 export interface TailChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /**
-   * The reusable buffer that holds this chunk. The buffer's generation number changes on each reuse. An unsent slice
-   * uses that number to detect that its bytes were overwritten.
+   * The reusable buffer that holds this chunk. The buffer's generation number changes on each reuse. A response that is
+   * not sent yet compares that number to detect that its bytes were overwritten.
    */
   readonly slot: ChunkSlot;
   readonly generation: number;
@@ -97,9 +97,9 @@ export class TailCache {
 }
 
 /**
- * A range of cached batches, in one chunk or in several consecutive chunks. The bytes stay valid even if the log is
- * truncated or deleted before they are sent. If a chunk's buffer was reused meanwhile, the slice reads from the file
- * instead. That read fails if the records are gone.
+ * A range of cached batches, in one chunk or in several consecutive chunks. The cached bytes can be sent even if the
+ * log was truncated or deleted after the read. If a chunk's buffer is reused before the bytes are sent, they are read
+ * from the segment file instead. That file read fails if the records were truncated or deleted.
  */
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
@@ -146,7 +146,8 @@ export class TailSlice implements RecordsSource {
     } else {
       if (owner.truncations() !== this.#truncations) throw recordsCutOff();
       const part = target.subarray(0, this.#length);
-      // Checks for a short read, because the file of a removed segment is deleted piece by piece.
+      // The read may return fewer bytes, because the file of a removed segment is shrunk gradually before it is
+      // deleted.
       if (fileToSend(segment).readNow(part, position + this.#from) < this.#length) throw recordsCutOff();
     }
     this.#rest?.writeTo(target.subarray(this.#length));
@@ -282,8 +283,8 @@ export class LogTail {
       to = oneBatchEnd(first, from, upTo);
       return to === from ? null : new TailSlice(first, from, to, null);
     }
-    // Most slices end within their first chunk. A slice that spans several chunks is built from its last part
-    // backwards.
+    // Most slices end within their first chunk. A longer slice is a linked list with one element per chunk. This loop
+    // finds the end position in each further chunk; the list is then built from the last chunk backwards.
     const parts: number[] = [];
     let left = maxBytes - (to - from);
     let last = first;
@@ -344,9 +345,9 @@ const START = 0;
 const LAST_OFFSET = 1;
 
 /**
- * Returns the index of the first batch whose value is at least `least`, or `batchCount` if there is none. The parameter
- * `number` selects the value: the batch's start position or its last offset. The binary search is written inline, for
- * speed.
+ * Returns the index of the first batch whose search key is at least `least`, or `batchCount` if there is none. The
+ * parameter `number` selects the key: `START` for the batch's position, or `LAST_OFFSET` for its last offset. The
+ * binary search is written inline, for speed.
  */
 function findBatch({ batches, batchCount }: TailChunk, number: 0 | 1, least: number): number {
   let low = 0;

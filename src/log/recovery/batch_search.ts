@@ -19,8 +19,8 @@ export interface BatchSearch {
   /** Where the damaged batch begins. */
   readonly damagedAt: number;
   /**
-   * The position where the search starts. If the length of the previous batch is not verified, the search starts before
-   * the damage.
+   * The file position where the search starts. It may be before `damagedAt`: if the previous batch's checksum was not
+   * verified, that batch's length may be the corrupt field.
    */
   readonly from: number;
   /** The size of the file. */
@@ -28,8 +28,8 @@ export interface BatchSearch {
   /** Returns true if the offsets of `batch` are plausible at this point of the segment. */
   readonly fits: (batch: BatchView) => boolean;
   /**
-   * If true, a batch is accepted only if its offsets continue those of the damaged batch. This is needed because a torn
-   * write may contain any bytes.
+   * If true, a batch is accepted only if its base offset directly follows the last offset of the damaged batch. This is
+   * used if the damage may be a partly written batch, whose records may contain bytes that look like a valid batch.
    */
   readonly mustContinue: boolean;
   /** Whether the batch at a position has a valid checksum. */

@@ -6,8 +6,9 @@ import type { Segment } from "../segments/segment.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
 /**
- * Adds the leader epochs of consecutive batches to the epoch cache. No checksum covers epochs, so a batch's epoch is
- * ignored if it is out of order with both neighbouring batches.
+ * Adds the leader epochs of consecutive batches to the epoch cache. The checksum does not cover a batch's epoch, so the
+ * epoch may be corrupt. An epoch is therefore ignored if the neighbouring batches contradict it, such as the 9 in the
+ * sequence 3, 9, 4.
  */
 export class EpochLearner {
   readonly #epochs: LeaderEpochCache;
@@ -42,9 +43,11 @@ export class EpochLearner {
 }
 
 /**
- * Completes `epochs` with the earliest leader epochs, which it reads from the batches. The scan starts at
- * `logStartOffset`. It ends at the first known epoch, or at `logEndOffset`. Epochs can be missing if their file is
- * gone, or if a crash has lost an increase of the log start offset. Throws DiskError.
+ * Adds the earliest leader epochs to `epochs` if they are missing, by reading them from the batches. The scan starts at
+ * `logStartOffset`, and ends at the first known epoch or at `logEndOffset`. Throws DiskError.
+ *
+ * Epochs are missing if the epoch file is gone. They are also missing if the log start offset was raised, and a crash
+ * reset it to the old value after the epoch file was trimmed.
  */
 export function* completeEpochs(
   epochs: LeaderEpochCache,

@@ -1,5 +1,6 @@
 /**
- * Lists the segments in the directory of a log that is being opened, and compares them with the log's inventory file.
+ * Lists the segments in the directory of a log that is being opened. Compares them with the log's inventory file, which
+ * lists the expected segments.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -39,8 +40,8 @@ export class FoundSegments {
   readonly #context: LogContext;
   readonly #directory: string;
   /**
-   * The paths of `.log.deleted` files. They are kept until the inventory is saved, because they prove that the deletion
-   * was intended.
+   * The paths of `.log.deleted` files. These files show that a segment was deleted on purpose and not lost. So they are
+   * kept until the log's list of expected segments (the inventory) is saved.
    */
   readonly #deleted: string[] = [];
 

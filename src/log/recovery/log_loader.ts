@@ -47,8 +47,8 @@ export interface OpenLogOptions {
   /** From `cleaner-offset-checkpoint`; 0 when it has no entry. */
   readonly firstDirtyOffset?: number;
   /**
-   * Called when a log has lost more data than would be expected after a kill of the process. The log may then lack
-   * acknowledged records.
+   * Called when the log is missing records, and a kill of the process does not explain the loss. The missing records
+   * may have been acknowledged.
    */
   readonly onLoss?: () => void;
   /** See {@link PartitionLog.isRepairable}; false by default. */
@@ -78,7 +78,10 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
   }
 }
 
-/** Opens a log, and marks the data that is missing according to its inventory and its checkpoints. */
+/**
+ * Opens a log. Marks records as missing if the inventory file or the checkpoint files show that the log should have
+ * them.
+ */
 function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOptions): Steps<PartitionLog> {
   const { directory, isRepairable = false, recoveryPoint } = saved;
   const isAllWritten = saved.cleanShutdown || saved.isAllWritten === true;
@@ -102,8 +105,9 @@ function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOpt
     log.readsPastGaps = true;
   }
   if (log.isShort) log.integrity.formerEpochs = savedEpochs;
-  // Saves the inventory now only if an inventory already exists or the log is damaged. Otherwise the log's first
-  // inventory is saved later in the background, because thousands of logs may need one.
+  // Saves the inventory file (the list of segments and known damage) now if the file already exists or the log is
+  // damaged. Otherwise the file is created later in the background, because creating it for thousands of logs would
+  // slow the start.
   if (holdings !== null || log.isShort || log.integrity.needsRepair) yield log.saveInventory();
   found.removeDeleted();
   return log;
@@ -124,8 +128,8 @@ function markDamage(
   integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
   integrity.onDeleted(logStartOffset);
   integrity.isEndProven = options.cleanShutdown && opened.intact;
-  // Expects the log to reach its high watermark only if there cannot have been a power cut. A power cut may lose
-  // records above the recovery point, and that loss does not count as damage.
+  // The log must reach its saved high watermark, unless there may have been a power cut. A power cut may lose records
+  // above the recovery point, and that loss does not count as damage.
   const written = options.isAllWritten ? options.highWatermark : 0;
   const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
   const { expectedEnd } = integrity;
@@ -135,7 +139,8 @@ function markDamage(
 }
 
 /**
- * Builds a log from its segments and auxiliary files. `epochs` is null if the leader epoch file is missing or corrupt.
+ * Builds a log from its segments, indexes and producer snapshots. `epochs` is null if the leader epoch file is missing
+ * or corrupt.
  */
 function* assemble(
   context: LogContext,
@@ -160,9 +165,9 @@ function* assemble(
   list = list.slice(first);
   epochs.truncateFromStart(logStartOffset);
   epochs.truncateFromEnd(logEndOffset);
-  // Reads missing epochs from the batches, unless the epoch file is from a clean shutdown. Such a file is complete even
-  // if its first epoch begins after the start of the log. The earlier batches then have an older record format, which
-  // has no epochs.
+  // Reads missing leader epochs from the batches. This is not needed after a clean shutdown, because the epoch file is
+  // then complete. If its first epoch begins after the log start offset, the earlier batches have an old record format
+  // without epochs.
   if (known === null || !opened.intact) yield* completeEpochs(epochs, list, { logStartOffset, logEndOffset });
   const recoveryPoint = opened.isDurable
     ? logEndOffset
@@ -310,8 +315,8 @@ interface OpenedSegments {
   /** The segments in which recovery found damage. They were not truncated and need a repair. */
   readonly suspects: readonly SuspectSegment[];
   /**
-   * True if recovery removed the last batch because of a wrong checksum, although the batch was complete and a crash
-   * cannot explain the fault.
+   * True if recovery removed the last batch because of a wrong checksum that a crash cannot explain. The batch was
+   * fully written, and was corrupted later.
    */
   readonly isEndDamaged: boolean;
 }
@@ -326,8 +331,8 @@ function* openSegments(
   if (active !== undefined && cleanShutdown) {
     active.sealed = false;
     const nextOffset = yield* resumeCleanly(active, config);
-    // Distrusts the end offset if it differs from the saved recovery point. The header of the last batch may be
-    // corrupt, and only a recovery verifies its checksum.
+    // After a clean shutdown, the log end offset should equal the saved recovery point. If it does not, the header of
+    // the last batch may be corrupt. Recovery must then run, because it verifies the checksum of that batch.
     const isDoubtful = options.isRepairable === true && recoveryPoint > active.baseOffset &&
       nextOffset !== recoveryPoint;
     if (nextOffset !== null && !isDoubtful) {

@@ -1,14 +1,15 @@
 /**
  * Recovery after an unclean stop. Data after the recovery point may be lost, torn or out of order, so every batch after
  * that point is verified. The log is truncated at the first batch that is torn or has a wrong checksum. It is also
- * truncated where a power cut lost the end of a segment. The auxiliary files for the verified batches are not trusted:
- * indexes, epochs and producers are rebuilt from the batches.
+ * truncated where a power cut lost the end of a segment. The indexes, leader epochs and producer state for this part of
+ * the log are rebuilt from the batches, because their files may be wrong too.
  *
- * If only the process was killed, the operating system still has all written data. Recovery then reads only the
- * headers, to build the indexes and to find an incomplete last batch. It does not wait for checksums or for the disk.
+ * If only the process was killed, the operating system still has all written data. Recovery then reads only the batch
+ * headers, to build the indexes and to find an incomplete last batch. It skips most checksums and does not wait for a
+ * sync.
  *
- * If a crash cannot explain a fault, the fault counts as damage. The batches after the damage stay, and the segment is
- * repaired later.
+ * Some faults cannot be the result of a crash, such as an invalid batch that was already synced. Recovery does not
+ * truncate the log at such a fault. It keeps the later batches, and marks the segment for repair.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -46,8 +47,8 @@ export interface RecoveryOptions {
   /** Whether all written data is present, synced or not; only the last write may be incomplete. */
   readonly isAllWritten: boolean;
   /**
-   * A crash cannot explain a fault below this offset, so such a fault counts as damage that needs a repair. The value
-   * is 0 for a log that does not support repair.
+   * An invalid batch below this offset cannot be the result of a crash. Recovery marks its segment for repair instead
+   * of truncating the log. The value is 0 for a log that does not support repair.
    */
   readonly damageBelow: number;
 }
@@ -82,14 +83,14 @@ export interface RecoveredSegments {
 interface RecoveredSegment {
   readonly nextOffset: number;
   readonly end: number;
-  /** The end of the last batch below the recovery point. */
+  /** The file position after the last batch below the recovery point. */
   readonly unflushedFrom: number;
   /** True if the segment has no offset gaps, which means that it was not compacted. */
   readonly isDense: boolean;
   /** Why the batch at {@link end} is invalid; null if all batches are valid. */
   readonly fault: ScanFault | null;
   readonly oddity: string | null;
-  /** The start of the last correctly placed batch. */
+  /** The file position of the last batch with correct offsets. */
   readonly lastAt: number;
 }
 
@@ -191,8 +192,9 @@ function* removeFollowing(
  * Detects whether a power cut lost the end of a segment. The only sign of such a loss is an offset gap before the next
  * segment. Returns a description of the missing offsets, or null.
  *
- * In two cases a gap is not a loss. In the first, the segment also has internal gaps, so it was compacted. In the
- * second, a later segment has an index file. That file is written only when all earlier data is durable.
+ * A gap does not count as a loss in these cases:
+ * - The segment also has gaps between its batches, which shows that it was compacted.
+ * - A later segment has an index file. An index file is written only when all earlier data is durable.
  */
 function lostBetween(
   found: RecoveredSegment,
@@ -304,9 +306,9 @@ function* scanAndIndex(
 /**
  * Returns true if a power cut explains the batch's wrong base offset. `expected` is the correct offset.
  *
- * A batch may start in the last bytes of a disk sector. That sector can be lost while the rest of the batch survives.
- * The lost bytes read as 0. They held only the offset and the leading zeros of the length field, so the checksum is
- * still valid.
+ * A batch may start in the last few bytes of a disk sector. A power cut can lose the write to that sector, while the
+ * rest of the batch survives. The first bytes of the batch then read as 0. If these bytes held only the base offset and
+ * the leading zeros of the length field, the batch's checksum is still valid.
  */
 function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
   const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
@@ -362,8 +364,9 @@ function* rewrite(
 }
 
 /**
- * Changes the file size and then restores it, so that the next sync writes the size again. A sync of the size may have
- * failed in an earlier process. Truncated bytes could then come back after a power cut.
+ * Changes the file size and then restores it, so that the next sync writes the size to disk again. An earlier process
+ * may have truncated the file and failed to sync the new size. The truncated bytes could then come back after a power
+ * cut.
  */
 function renewSize(file: DiskFile, size: number): void {
   file.truncate(size + 1);

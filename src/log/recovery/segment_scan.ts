@@ -88,9 +88,9 @@ class Scan {
   /** The position in the file of the window's first byte. */
   #windowAt: number;
   #windowLength = 0;
-  /** Whether only headers are read at the moment. */
+  /** True if the next file read should fetch only a batch header instead of filling the whole buffer. */
   #isShort = false;
-  /** The end offset of the last correctly placed batch. */
+  /** The end offset of the last batch with correct offsets. */
   #nextOffset: number | null;
   /**
    * The position of the last batch that was accepted without a checksum check; null if there is none. The length of
@@ -273,7 +273,9 @@ export interface SegmentScanOptions extends Omit<ScanOptions, "from" | "to" | "o
   readonly endOffset?: number | undefined;
 }
 
-/** Scans the batches of a segment, skipping misplaced ones. Throws DiskError if the segment cannot be read. */
+/**
+ * Scans the batches of a segment, and skips batches with wrong offsets. Throws DiskError if the segment cannot be read.
+ */
 export function* scanBatches(segment: Segment, options: SegmentScanOptions): Steps<ScanResult> {
   const { baseOffset, sizeBytes: to } = segment;
   const { from = 0, endOffset = Infinity } = options;

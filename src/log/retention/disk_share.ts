@@ -1,6 +1,7 @@
 /**
- * Divides a part of a disk among the logs on it (`retention.disk.percent`). Each log gets an equal share, and the space
- * that small logs do not use goes to the others. So adding a partition takes a little from the largest logs.
+ * Divides a percentage of a disk among the logs on that disk (`retention.disk.percent`). Each log gets an equal share.
+ * The space that small logs do not use goes to the larger logs. When a partition is added, only the largest logs have
+ * to shrink.
  */
 
 /**

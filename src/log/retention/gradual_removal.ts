@@ -10,9 +10,9 @@ import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
 
 /**
- * Files are truncated at multiples of this size, which is the largest page size in Linux's cache. A truncation inside a
- * page would fill the rest of the page with zeros. If sendfile had already passed that page to a socket, the socket
- * would send these zeros.
+ * A file is shrunk only to multiples of this size, which is the largest page size in Linux's page cache. A truncation
+ * in the middle of a page would fill the rest of that page with zeros. If sendfile had already queued that page on a
+ * socket, the client would receive the zeros instead of records.
  */
 export const PIECE_BYTES = 2 * 1024 * 1024;
 /** The pause after each piece, so that other work can use the disk and the event loop. */

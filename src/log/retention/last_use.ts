@@ -31,10 +31,16 @@ function isDoubtful(value: unknown): value is DoubtfulTime {
   return isFields(value) && ["fromMs", "byMs", "leftMs"].every((name) => Number.isFinite(value[name]));
 }
 
-/** The interval, in milliseconds, for saving how much longer a clock jump must be ignored. */
+/**
+ * Retention ignores a forward jump of the wall clock for one day. The remaining time is saved at this interval, in
+ * milliseconds.
+ */
 const WRITE_MS = 3_600_000;
 
-/** Saves the list of wall-clock jumps that retention still ignores. Each data directory has a file for this list. */
+/**
+ * Saves the recent forward jumps of the wall clock, so that retention still ignores them after a restart. Each data
+ * directory has a file with the list of jumps.
+ */
 export class DoubtfulTimeFiles {
   readonly #disk: Disk;
   readonly #directories: readonly LogDirectory[];

@@ -99,8 +99,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // A damaged segment expires only when a later segment has expired too. The age of the missing records is unknown,
-    // and a backup may still restore them.
+    // Skips a damaged segment, so that it expires only together with a later segment. The age of its missing records is
+    // unknown, and a backup may still restore them.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
@@ -168,9 +168,9 @@ async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Lo
 }
 
 /**
- * Returns {@link newestMs}, capped at the segment's modification time. The local retention of a tiered log uses this
- * value. Without the cap, records with future timestamps would stay on the local disk, although remote storage has
- * them.
+ * Returns the earlier of two times: the segment's newest timestamp ({@link newestMs}) and its file's modification time.
+ * Local retention uses this value for a log with tiered storage. Otherwise records with timestamps in the future would
+ * stay on the local disk, although remote storage has them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);

@@ -21,7 +21,7 @@ export interface DoubtfulTime {
 }
 
 export interface LastUse {
-  /** The time of the node's last use, according to its clock at that time; null if it was never used. */
+  /** The wall-clock time at which the node last ran, in Unix milliseconds; null if it has never run. */
   readonly atMs: number | null;
   readonly doubtful: readonly DoubtfulTime[];
 }
@@ -61,8 +61,8 @@ export class RetentionClock {
   }
 
   /**
-   * Detects jumps of the wall clock. Returns the current time in Unix milliseconds, minus the jumps that are still
-   * ignored.
+   * Returns the current time for retention, in Unix milliseconds, and detects new jumps of the wall clock. Retention
+   * ignores a forward jump for one day. So the result is the wall-clock time minus the forward jumps of the last day.
    */
   look(): number {
     const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()];
@@ -77,13 +77,19 @@ export class RetentionClock {
     return wallMs - this.#jumps.reduce((sum, jump) => sum + jump.byMs, 0);
   }
 
-  /** The clock jumps that are still ignored, in the form that is saved for the next process. */
+  /**
+   * The forward clock jumps of the last day, which retention still ignores. They are saved in this form for the next
+   * process.
+   */
   get doubtful(): readonly DoubtfulTime[] {
     const monotonicMs = this.#clock.monotonicMs();
     return this.#jumps.map(({ untilMs, ...jump }) => ({ ...jump, leftMs: untilMs - monotonicMs }));
   }
 
-  /** Handles a backward jump of `byMs`. Subtracts that amount from the most recent forward jumps. */
+  /**
+   * Handles a backward jump of the wall clock by `byMs`. Treats it as a correction of the recorded forward jumps, and
+   * reduces them by that amount, newest first.
+   */
   #takeBack(byMs: number): void {
     let leftMs = byMs;
     for (const jump of this.#jumps.toReversed()) {

@@ -9,7 +9,7 @@ import type { BatchView } from "../../records/batch.ts";
 /** The offset fields of a batch. The checksum covers `lastOffsetDelta`, but not `baseOffset`. */
 export type BatchOffsets = Pick<BatchView, "baseOffset" | "lastOffset" | "lastOffsetDelta" | "isWrapper">;
 
-/** A range of offsets that no batch has taken so far. */
+/** A range of offsets that no batch has used so far. */
 export interface OffsetGap {
   /** The end offset of the preceding batches. */
   readonly from: number;
@@ -26,7 +26,7 @@ export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: num
 }
 
 /**
- * Returns true if a batch is misplaced. Its offsets must lie after the preceding batches and before the end of its
+ * Returns true if a batch has wrong offsets. Correct offsets lie after the preceding batches and before the end of the
  * segment. `followingOffset` is the base offset of the next batch, or null. It is used only if there is an offset gap
  * before the checked batch.
  */
@@ -38,8 +38,8 @@ export function isMisplaced(
   const { baseOffset, lastOffset, lastOffsetDelta } = batch;
   if (baseOffset < from || lastOffsetDelta < 0 || lastOffset >= to) return true;
   if (firstOffsetOf(batch, from) === from) return false;
-  // The current batch has the wrong offset if two things are true: the next batch begins inside the gap, and the
-  // current batch would fit before the next batch.
+  // There is an offset gap before this batch. Its base offset is wrong if the next batch goes back to an offset at or
+  // below `lastOffset`, and this batch would fit between `from` and the next batch.
   return followingOffset !== null && followingOffset <= lastOffset &&
     lastOffsetDelta < followingOffset - from;
 }
@@ -66,8 +66,8 @@ export class MisplacedBatches {
   }
 
   /**
-   * Returns true if a collected batch overlaps `gap` or would fit into it. Records may then be missing in the gap. Also
-   * resets the collection.
+   * Returns true if one of the collected batches may hold the records of `gap`: its offsets overlap the gap, or it is
+   * small enough to fit into the gap. Also clears the collected batches.
    */
   mayFill({ from, to }: OffsetGap): boolean {
     const hasRoom = this.#smallestDelta < to - from;

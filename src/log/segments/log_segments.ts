@@ -185,8 +185,8 @@ export class LogSegments {
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
     if (!await this.#isRemovalDurable(segments)) return;
     for (const segment of segments) {
-      // Checks that the `.deleted` files still belong to this segment. If a segment with the same base offset was
-      // removed later, it has taken over these file names. That segment may still have readers.
+      // Returns true if the `.deleted` files still belong to this segment. Another segment with the same base offset
+      // may have been removed later. Its files then have the same names, and may still have readers.
       const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
       try {
         if (segment.sizeBytes > PIECE_BYTES && hasNames()) {

@@ -106,7 +106,10 @@ export class Segment implements Poolable {
   indexesBuilt = false;
   used = false;
   pins = 0;
-  /** While this count is positive, the indexes are unsaved and must stay in memory. The file may still be closed. */
+  /**
+   * While this count is positive, the indexes are unsaved and must stay in memory. Unlike `pins`, this count does not
+   * keep the segment's file open.
+   */
   indexPins = 0;
   /**
    * This process wrote all bytes at or after this file position, so they need no verification. Earlier bytes may have
@@ -198,7 +201,8 @@ export class Segment implements Poolable {
   #isModified(nowMs: number): boolean {
     try {
       const modifiedMs = this.#disk.modifiedMs(this.path(LOG_SUFFIX)) - CLOCK_SLACK_MS;
-      // Ignores a modification time in the future, because it is caused by a file server whose clock is ahead.
+      // Ignores a modification time in the future. Such a time comes from a file server whose clock is ahead, and does
+      // not show a change.
       return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
     } catch (error) {
       // After a disk error, treats the file as modified. The next read then verifies the data, and reports the error if
@@ -330,8 +334,8 @@ export class Segment implements Poolable {
     const offsets = OffsetIndex.decode(this.baseOffset, offsetBytes, this.sizeBytes);
     const times = TimeIndex.decode(this.baseOffset, timeBytes);
     if (offsets === null || times === null) return false;
-    // Rebuilds an empty time index once, instead of trusting it. An empty time index is correct only if no record has a
-    // timestamp.
+    // An empty time index is correct only if no record has a timestamp, which is rare. So returns false to force a
+    // rebuild, unless the index was already rebuilt.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
     this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });

@@ -1,7 +1,7 @@
 /**
- * Applies records to an image. The delta collects the changes of a batch, and copies each changed part once. It returns
- * the next image and the difference. If a record contradicts the image, the log and this program disagree. The delta
- * then throws, because continuing would spread wrong metadata.
+ * Applies metadata records to an image. A delta collects the changes of one batch, and copies each changed part of the
+ * image once. It returns the next image and the list of changes. The delta throws if a record does not fit the image,
+ * such as a change to an unknown topic. Continuing after such a record would spread wrong metadata.
  */
 
 import { assert, unreachable } from "../../core/assert.ts";

@@ -53,8 +53,8 @@ export class ImageLoader {
   }
 
   /**
-   * Sets the current image to `update.image`. The caller must have built it by applying the next batch to
-   * {@link image}.
+   * Sets the current image to `update.image`, instead of loading a batch. The caller must have built `update` by
+   * applying the next batch of the log to {@link image}.
    */
   accept(update: ImageUpdate): void {
     assert(this.#transaction === null, "an image is not taken over inside a metadata transaction");
@@ -62,8 +62,8 @@ export class ImageLoader {
   }
 
   /**
-   * Applies a batch. Usually returns one update. Returns none inside a transaction, and may return several when a
-   * transaction starts or ends.
+   * Applies a batch, and returns the resulting image updates. Usually there is one update. There is none while a
+   * metadata transaction is open, and there may be several if a transaction starts or ends in this batch.
    */
   load(batch: MetadataBatch): ImageUpdate[] {
     return finish(this.steps(batch));
