@@ -98,11 +98,11 @@ export class AutoTopics {
   }
 
   /**
-   * Creates the topics that a client requested, and resolves with an error code for each, as {@link create} does. `ask`
-   * sends the requests on behalf of the client, so that its permissions and quotas apply.
+   * Creates the topics that a client requested, and resolves with an error code for each topic, as {@link create} does.
+   * `ask` sends the requests on behalf of the client, so that the client's permissions and quotas apply.
    *
-   * For a topic that was just deleted, the first response is UNKNOWN_TOPIC_OR_PARTITION, because the client may be
-   * checking that the topic is gone. Kafka responds like this for every topic that it auto-creates.
+   * If a topic was just deleted, the first response for it is UNKNOWN_TOPIC_OR_PARTITION. The client may only be
+   * checking that the topic is gone. Kafka returns this error first for every topic that it auto-creates.
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");
@@ -114,7 +114,7 @@ export class AutoTopics {
     return codes;
   }
 
-  /** Whether a topic was just deleted and no response has reported that yet. */
+  /** Returns true if the topic was deleted recently. Only the first call after the deletion returns true. */
   #isJustDeleted(name: string): boolean {
     const deletedAtMs = this.#deletedAtMs.get(name) ?? -Infinity;
     this.#deletedAtMs.delete(name);
@@ -123,8 +123,8 @@ export class AutoTopics {
 
   /**
    * Creates `topic`, unless its creation is already in progress. Resolves with NONE once this broker knows the topic's
-   * leaders. If that does not happen within a short timeout, resolves with an error code. If there is no active
-   * controller, resolves with an error code at once. In both cases the creation continues in the background.
+   * leaders. Resolves with an error code after a short timeout, or at once if there is no active controller. After such
+   * an error, the creation continues in the background.
    */
   async create(topic: TopicToCreate): Promise<number> {
     this.#begin([topic], (request) => {
@@ -159,7 +159,10 @@ export class AutoTopics {
     if (begun.length > 0) void this.#createAll(begun, ask);
   }
 
-  /** Creates the topics in parts, so that other requests can run in between. Logs all failures in one line. */
+  /**
+   * Creates the topics with several small CreateTopics requests, so that other requests can run in between. Logs all
+   * failures in one line.
+   */
   async #createAll(creations: readonly Creation[], ask: AskController): Promise<void> {
     const partitions = Math.max(1, creations[0]!.topic.partitions);
     const size = Math.max(1, Math.min(TOPICS_PER_PART, Math.floor(PARTITIONS_PER_PART / partitions)));

@@ -60,12 +60,15 @@ export interface BrokerOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly logs: LogManager;
-  /** The networks to the controllers (in memory on a combined node) and to the other brokers. */
+  /**
+   * The networks that connect to the controllers and to the other brokers. The controller network is in memory if this
+   * node is both broker and controller.
+   */
   readonly networks: { readonly controllers: Network; readonly brokers: Network };
   readonly controllerAddress: () => Address | null;
   /** Calls `listener` whenever the controller's address may have changed. */
   readonly onControllerChange: (listener: () => void) => void;
-  /** The credentials for other nodes; omitted when they require no authentication. */
+  /** The credentials with which this broker logs in to other nodes. Omitted if no authentication is required. */
   readonly logins?: NodeLogins;
   /** Whether this node has contact with the quorum. Default: always true. */
   readonly isInTouch?: () => boolean;
@@ -85,7 +88,10 @@ export interface BrokerOptions {
   readonly connections: BrokerContext["connections"];
 }
 
-/** The credentials for other nodes; null when they require no authentication. */
+/**
+ * The credentials with which this broker logs in to controllers and to other brokers. A field is null if those nodes
+ * require no authentication.
+ */
 export interface NodeLogins {
   readonly controllers: ClientLogin | null;
   readonly brokers: ClientLogin | null;
@@ -99,8 +105,8 @@ export interface BrokerPresence {
   readonly rack: string | null;
   readonly logDirs: readonly Uuid[];
   /**
-   * Whether the broker may register even if its id was removed from the cluster earlier. True for a new broker, and for
-   * one that was told to join.
+   * Whether the broker may register with an id that was removed from the cluster earlier. True on the broker's first
+   * start, and when `cluster.join` is set.
    */
   readonly joins?: boolean;
 }
@@ -127,8 +133,8 @@ export class Broker {
   readonly #replication: Replication;
   readonly #parts = new Parts();
   /**
-   * A separate controller channel for heartbeats. A heartbeat timeout closes the connection. If other requests shared
-   * that connection, they would be retried, although the controller may already have executed them.
+   * A separate controller connection for heartbeats, because a heartbeat timeout closes the connection. On a shared
+   * connection, other requests would then be retried, and the controller might execute them twice.
    */
   readonly #heartbeats: ControllerChannel;
   #lifecycle: BrokerLifecycle | undefined;
@@ -136,12 +142,12 @@ export class Broker {
   readonly #damaged: DamagedReplicas;
   readonly #slowDisks: SlowDisks;
   readonly #publisher: MetadataPublisher;
-  /** The ids of the log directories, in their order. */
+  /** The ids of the log directories, in the same order as the directories. */
   #logDirs: readonly Uuid[] = [];
   #stopped = false;
   #heardMs = -Infinity;
 
-  /** Creates the parts in dependency order. */
+  /** Creates the broker's components in dependency order. */
   constructor(options: BrokerOptions) {
     this.#options = options;
     const { platform, config, logger } = options;
@@ -250,12 +256,12 @@ export class Broker {
         stop: () => this.#damaged.wake(),
       },
       tiering ?? {},
-      // Restarts the moves between log directories when a log is opened late, because that log may have an unfinished
-      // move.
+      // A log whose opening was delayed may have an unfinished move to another log directory. So the moves are resumed
+      // when such a log is opened.
       { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
       {
-        // Sends a heartbeat at once if topics change while a disk is full. The controller can then move new partitions
-        // from that disk to other brokers.
+        // Sends a heartbeat at once if topics change while a disk is full. The heartbeat reports the full disk, so that
+        // the controller can move new partitions to other brokers.
         onMetadata: ({ topics }) =>
           topics.size > 0 && this.#directories().full.length > 0 && this.#lifecycle?.tell(),
         stop: () => diskGuard.stop(),
@@ -501,7 +507,8 @@ export class Broker {
     // Waits until the local metadata also shows this broker as unfenced, because clients get their metadata from the
     // local copy.
     await metadata.waitFor((image) => isAlive(image, nodeId), UNFENCED_TIMEOUT_MS);
-    // Waits until all metadata is applied. Otherwise a log that is not open yet would count as stray.
+    // Waits until all metadata is applied. Otherwise a valid log that is not open yet would be mistaken for a stray log
+    // (a log of a partition that is not assigned to this broker).
     while (metadata.isBehind) await metadata.whenCaughtUp();
     this.#context.replicas.setStraysAside();
     await this.#untilReadable();
@@ -509,9 +516,9 @@ export class Broker {
   }
 
   /**
-   * Flushes every log that has `flush.messages=1`, because a killed process may have left unflushed records in it.
-   * Clients can read only the flushed records of such a log. Without this flush, a client could see a log end offset
-   * that is lower than offsets that it has already read.
+   * Flushes every log that has `flush.messages=1`. Clients can read only the flushed records of such a log, and a
+   * killed process may have left unflushed records in it. Without this flush, the end offset that clients see could
+   * move backwards after a restart.
    */
   async #untilReadable(): Promise<void> {
     const flushed = [...this.#context.replicas.partitions()]

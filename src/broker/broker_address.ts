@@ -31,9 +31,9 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Returns true if `other` runs on the same machine as this broker and no advertised address is configured. In that case
- * the client may be unable to resolve the machine's name. So the client is given the host through which it reached this
- * broker.
+ * Returns true if the broker `other` runs on this machine and the listener has no advertised address. A client may be
+ * unable to resolve this machine's host name. So the caller gives the client the host that the client used to reach
+ * this broker.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

@@ -13,7 +13,7 @@ export interface Part extends Partial<ReplicaEvents> {
 }
 
 export class Parts implements Required<Part> {
-  /** Events go through the list in its order. The parts stop in the reverse order. */
+  /** The components. Events are dispatched in list order, and the components are stopped in reverse order. */
   list: readonly Part[] = [];
 
   readonly onIsrWish = this.#event("onIsrWish");
@@ -34,8 +34,9 @@ export class Parts implements Required<Part> {
   }
 
   /**
-   * Creates a dispatcher that calls the handlers in `names` on every part. `names` is a list because one event can
-   * imply others. For example, a partition that is opened late also gets its role late.
+   * Creates a function that calls the handlers in `names` on every component. `names` is a list because one event can
+   * imply another. For example, when a log is opened after a delay, its partition also becomes leader or follower at
+   * that moment.
    */
   #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
     return (partition) => {

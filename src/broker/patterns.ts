@@ -2,7 +2,7 @@
 
 import { messageOf } from "../core/errors.ts";
 
-/** Whether a text matches as a whole. */
+/** Returns true if the whole text matches the pattern. */
 export type Matcher = (text: string) => boolean;
 
 /** Compiles a regular expression. Returns a matcher, or the reason why the pattern is invalid. */

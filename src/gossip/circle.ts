@@ -16,7 +16,10 @@ export class Circle {
   readonly rumours = new Rumours();
   /** The pings that still await a response, by sequence number. */
   readonly probes = new Map<number, Probe>();
-  /** The nodes that act on failure reports. They are notified of state changes immediately. */
+  /**
+   * The nodes that act when another node fails: the voters of the controller quorum. They are notified of state changes
+   * immediately.
+   */
   deciders: readonly NodeId[] = [];
   incarnation: number;
   nowMs = 0;
@@ -24,8 +27,9 @@ export class Circle {
   effects: GossipEffect[] = [];
   #lastNumber = 0;
   /**
-   * Lifeguard's local health score. This node may itself be slow if its pings get no response, or if other nodes
-   * suspect it. This node then uses longer timeouts for the other nodes.
+   * A measure of how slow this node itself seems to be (Lifeguard's local health score). The score rises when this
+   * node's pings get no response, or when other nodes suspect this node. A higher score makes this node wait longer
+   * before it suspects other nodes.
    */
   #slowness = 0;
 
@@ -56,15 +60,17 @@ export class Circle {
   send(kind: MessageKind, to: NodeId, about: NodeId, number: number): void {
     const { config, incarnation, members, rumours } = this;
     const member = members.get(to);
-    // If the recipient is suspected or declared dead, puts that news first in the message, so that the recipient can
-    // refute it.
+    // If the recipient is suspected or declared dead, puts that update first in the message, so that the recipient can
+    // announce that it is alive.
     const accusation = member === undefined || member.standing === "alive" ? null : newsOf(member);
     const news = rumours.take(members.size, accusation);
     const message: GossipMessage = { kind, from: config.localId, to, incarnation, number, about, news };
     this.effects.push({ type: "send", message });
   }
 
-  /** Sends the current news at once to the nodes that act on failure reports, without waiting for the next ping. */
+  /**
+   * Sends the pending membership updates to the quorum voters (`deciders`) at once, without waiting for the next ping.
+   */
   tellDeciders(except: NodeId): void {
     for (const id of this.deciders) {
       if (id !== except && id !== this.config.localId) this.send("news", id, id, 0);

@@ -61,7 +61,7 @@ export class Gossip {
       : member.standing;
   }
 
-  /** The number of members in each state; `unheard` are those whose datagrams have never arrived. */
+  /** The number of members in each state. `unheard` counts the members that have never responded to this node. */
   get counts() {
     const counts = { alive: 0, suspect: 0, dead: 0, unheard: 0 };
     for (const { id } of this.#circle.members) counts[this.standingOf(id) ?? "unheard"]++;
@@ -93,7 +93,7 @@ export class Gossip {
     }
   }
 
-  /** Ignores messages from unknown nodes, and messages addressed to the previous node at this address. */
+  /** Ignores messages from unknown nodes, and messages for another node that used this address before. */
   #receive(message: GossipMessage): void {
     const circle = this.#circle;
     const sender = circle.members.get(message.from);
@@ -102,7 +102,8 @@ export class Gossip {
     for (const news of message.news) learn(circle, news);
     if (message.kind === "ask" && circle.probes.size >= MAX_PROBES) return;
     handleMessage(circle, message);
-    // Pings the sender again: its datagrams arrive here, but this node's first ping to it may have been lost.
+    // If the sender has never answered a ping from this node, schedules a new first ping. The sender is clearly
+    // running, so the earlier ping may have been lost.
     if (!sender.hasAnswered) sender.isGreeted = false;
   }
 
@@ -111,8 +112,9 @@ export class Gossip {
     let deadlineMs = circle.nextPingMs;
     for (const probe of circle.probes.values()) deadlineMs = Math.min(deadlineMs, probe.deadlineMs);
     for (const member of circle.members) deadlineMs = Math.min(deadlineMs, deathMs(circle, member));
-    // Never returns a time in the past, because the next step would mistake it for a process pause. A deadline can move
-    // into the past when a node dies: fewer witnesses may then be needed to declare another node dead.
+    // Never returns a time in the past, because the next step would then appear late and assume that the process was
+    // paused. A past deadline can occur when a node dies. The cluster is then smaller, so an older suspicion may
+    // suddenly have enough confirmations.
     return Math.max(circle.nowMs, deadlineMs);
   }
 }

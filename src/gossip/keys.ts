@@ -9,7 +9,10 @@ export const KEY_BYTES = 32;
 const MAX_KEYS = 3;
 /** How long a key is used. */
 const LIFETIME_MS = 24 * 3_600_000;
-/** The time for distributing a new key. The leader signs with the key only after this time. */
+/**
+ * The time that is allowed for a new key to reach all nodes. The quorum leader signs with the new key only after this
+ * time.
+ */
 const DISTRIBUTION_MS = 60_000;
 
 export class GossipKeys {

@@ -23,8 +23,8 @@ export interface Member {
 }
 
 /**
- * The maximum number of witnesses needed to declare a node dead. A witness is another node that failed to reach that
- * node.
+ * The maximum number of witnesses that are needed to declare a node dead. A witness is a node that pinged the suspected
+ * node and got no response.
  */
 const MAX_WITNESSES_NEEDED = 3;
 
@@ -97,9 +97,9 @@ export class Members {
   }
 
   /**
-   * Returns how many nodes must fail to reach `target` before it is declared dead. This is a majority of the other
-   * nodes, but at most three. Suspected nodes are included when the majority is computed. So a node that is itself cut
-   * off cannot collect enough witnesses.
+   * Returns how many nodes must fail to reach `target` before `target` is declared dead. The result is a majority of
+   * the other nodes, but at most three. Suspected nodes count towards the total. So an isolated node, which suspects
+   * all other nodes, cannot declare any of them dead.
    */
   witnessesNeeded(target: NodeId): number {
     let others = 1;

@@ -1,16 +1,18 @@
 /**
- * The datagrams of gossip, as bytes: all numbers are big-endian.
+ * The binary format of gossip datagrams. All numbers are big-endian.
  *
- * | bytes | what |
+ * | bytes | field |
  * | --- | --- |
- * | 1 | the version of this layout |
- * | 1 | the kind |
- * | 4, 4 | who sends, and to whom |
- * | 6 | the sender's incarnation |
- * | 4 | the number of the ping |
- * | 4 | whom it is about |
- * | 1 | how many news follow |
- * | 4, 6, 1, 1, 4 each | for each: id, incarnation, standing, how many witnesses, their ids |
+ * | 1 | format version |
+ * | 1 | message kind |
+ * | 4, 4 | sender id, recipient id |
+ * | 6 | the sender's incarnation number |
+ * | 4 | sequence number of the ping |
+ * | 4 | id of the node that the message is about |
+ * | 1 | number of membership updates that follow |
+ * | 4, 6, 1, 1, 4 each | per update: node id, incarnation number, state, witness count, witness ids |
+ *
+ * A witness is a node that failed to reach the suspected node.
  */
 
 import type { NodeId } from "../core/ids.ts";
@@ -34,7 +36,7 @@ export interface GossipMessage {
   readonly news: readonly News[];
 }
 
-/** The maximum number of news items in one datagram, so that it fits into one packet. */
+/** The maximum number of membership updates in one datagram, so that the datagram fits into one packet. */
 export const MAX_NEWS = 12;
 export const MAX_WITNESSES = 4;
 const VERSION = 1;

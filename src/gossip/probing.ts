@@ -59,8 +59,8 @@ function isPinged(circle: Circle, id: NodeId): boolean {
 }
 
 /**
- * Pings new members at once, outside the round-robin order. A member's silence counts as a failure only after its first
- * response. Without an early ping, a member that freezes right after its start would not be detected.
+ * Pings new members at once, outside the round-robin order. A member can be suspected only after it has responded once.
+ * Without this early ping, a member that freezes right after its start would never be suspected.
  */
 export function greet(circle: Circle): void {
   for (const member of circle.members) {
@@ -85,8 +85,8 @@ export function pursue(circle: Circle): void {
   for (const [number, probe] of circle.probes) {
     if (circle.nowMs < probe.deadlineMs) continue;
     if (probe.asker !== null) {
-      // Reports the timeout to the node that requested the ping. The requester has reached the target before. So the
-      // silence counts as a failure, even if this node has never reached the target.
+      // Reports the timeout to the node that asked for this ping. The timeout is reported even if this node has never
+      // reached the target, because the asking node has reached the target before.
       circle.probes.delete(number);
       circle.send("silence", probe.asker.id, probe.target, probe.asker.number);
     } else if (probe.isIndirect) {
@@ -119,8 +119,8 @@ function conclude(circle: Circle, { target, helperCount, witnesses }: Probe): vo
 }
 
 /**
- * Keeps pinging suspected nodes that this node has failed to reach. If this node acts on failure reports, it also pings
- * the other suspected nodes.
+ * Keeps pinging the suspected nodes that this node has failed to reach. A quorum voter (one of the `deciders`) also
+ * pings the nodes that only other nodes suspect.
  */
 export function pingSuspects(circle: Circle): void {
   const { config: { localId }, deciders } = circle;

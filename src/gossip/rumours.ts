@@ -7,7 +7,7 @@ import type { NodeId } from "../core/ids.ts";
 import { MAX_NEWS } from "./messages.ts";
 import type { News } from "./types.ts";
 
-/** The number of times that each update is sent is this factor times about log2 of the cluster size. */
+/** Each membership update is sent about `REPEATS_FACTOR * log2(cluster size)` times. */
 const REPEATS_FACTOR = 3;
 
 interface Rumour {
@@ -18,7 +18,7 @@ interface Rumour {
 export class Rumours {
   readonly #rumours = new Map<NodeId, Rumour>();
 
-  /** Adds a news item about a node. It replaces any older item about that node. */
+  /** Adds a membership update about a node. It replaces any older update about that node. */
   add(news: News): void {
     this.#rumours.set(news.id, { news, toldCount: 0 });
   }

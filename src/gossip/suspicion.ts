@@ -47,7 +47,7 @@ export function heardOf(circle: Circle, id: NodeId, incarnation: number): void {
   become(circle, member, "alive");
 }
 
-/** Applies news from another node (SWIM section 4.2). */
+/** Applies a membership update from another node (SWIM section 4.2). */
 export function learn(circle: Circle, news: News): void {
   if (news.id === circle.config.localId) return defend(circle, news);
   const member = circle.members.get(news.id);
@@ -76,8 +76,8 @@ function defend(circle: Circle, { standing, incarnation }: News): void {
 }
 
 /**
- * Returns the time at which a suspected node will be declared dead if it does not respond. Returns Infinity while there
- * are too few witnesses.
+ * Returns the time at which a suspected node will be declared dead if it does not respond. Returns Infinity until
+ * enough nodes have failed to reach the suspected node.
  */
 export function deathMs(circle: Circle, member: Member): number {
   if (member.standing !== "suspect" || member.witnesses.size < circle.members.witnessesNeeded(member.id)) {

@@ -41,8 +41,8 @@ export const DEFAULT_TIMES = { pingIntervalMs: 200, pingTimeoutMs: 80, suspicion
 
 export type GossipEvent =
   /**
-   * Sets the membership. `ids` are the other nodes of the cluster. `deciders` are those that act on failure reports,
-   * and are therefore notified at once.
+   * Sets the membership. `ids` are the other nodes of the cluster. `deciders` are the nodes that act when a node fails
+   * (the quorum voters). They are notified of failures at once.
    */
   | { readonly type: "members"; readonly ids: readonly NodeId[]; readonly deciders: readonly NodeId[] }
   | { readonly type: "message"; readonly message: GossipMessage }

@@ -33,7 +33,7 @@ export interface Metric {
   readonly jmx: string | null;
 }
 
-/** The value of a label, or of several. */
+/** The value of one label, or the values of several labels. */
 export type LabelValues = string | readonly (string | number)[];
 
 /**

@@ -14,7 +14,7 @@ adds them up over the cluster. \`metrics.max.partitions\` and \`metrics.max.grou
 The last column names the MBean with which Apache Kafka reports the same, or most of it.
 `;
 
-/** The reference of all metrics, by what they are about, as Markdown. */
+/** Returns the reference of all metrics as Markdown, with one table for each area. */
 export function metricsReference(areas: readonly (readonly [string, readonly Metric[]])[]): string {
   const parts = areas.map(([title, metrics]) =>
     [

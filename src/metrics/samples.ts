@@ -192,7 +192,10 @@ export interface ProcessSample {
 export interface HttpSample {
   /** Requests that are being answered now. */
   readonly active: number;
-  /** Response counts by the first digit of the status; the other entries are 0. */
+  /**
+   * Response counts, indexed by the first digit of the HTTP status. For example, `answers[4]` counts the 4xx responses.
+   * Unused indexes hold 0.
+   */
   readonly answers: ArrayLike<number>;
 }
 

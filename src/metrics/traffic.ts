@@ -13,7 +13,7 @@ export class Traffic {
   /** The bytes and records sent to consumers. */
   bytesOut = 0;
   recordsOut = 0;
-  /** Reads by consumers that got a response, including rejected ones. */
+  /** The number of partition reads in Fetch responses to consumers, including the reads that returned an error. */
   fetchRequests = 0;
   failedFetchRequests = 0;
   /** The bytes that this replica copied from the leader. */

@@ -1,10 +1,12 @@
 /**
- * Plans which replicas to move. The goal is either to give every broker its share, or to empty one broker. The plan is
- * deterministic and does not depend on the order of the input lists.
+ * Plans which replicas to move. The goal is either to give every broker its fair share of replicas, or to empty one
+ * broker.
  *
- * Each move takes one replica from a fuller broker to an emptier one, so that few replicas move. If a broker joins n
- * other brokers, it receives 1/(n+1) of the replicas, and the other brokers receive none. A plan never worsens a
- * partition's spread over racks and hosts, and never changes the partition's number of replicas.
+ * The plan is deterministic and does not depend on the order of the input lists. Each move takes one replica from a
+ * fuller broker to an emptier broker, so that few replicas move. For example, a new broker that joins n brokers
+ * receives 1/(n+1) of the replicas, and no replicas move between the old brokers.
+ *
+ * A plan never worsens a partition's spread over racks and hosts, and never changes the partition's number of replicas.
  */
 
 import { finish } from "../core/work/steps.ts";
@@ -33,11 +35,14 @@ export interface BalancePartition {
    * permanently gone, so the plan replaces its replicas.
    */
   readonly replicas: readonly number[];
-  /** The size of one replica, if known. With sizes, the plan ensures that no broker stores far more than its share. */
+  /**
+   * The size of one replica, if known. If sizes are given, the plan ensures that no broker stores far more than its
+   * fair share.
+   */
   readonly sizeBytes?: number;
   /**
-   * The traffic of the partition's leader, if known. With it, the plan ensures that no broker serves far more than its
-   * share.
+   * The traffic of the partition's leader, if known. If traffic is given, the plan ensures that no broker serves far
+   * more than its fair share.
    */
   readonly bytesPerSecond?: number;
   /** The partition counts towards the load, but does not move. */
@@ -105,8 +110,8 @@ export function* balanceSteps(
 }
 
 /**
- * Plans only the moves that empty a broker. A replica stays if every other live broker already has a replica of its
- * partition.
+ * Plans only the moves that empty one broker. A replica is not moved if all other live brokers already have a replica
+ * of the same partition.
  */
 export function planDrain(cluster: BalanceInput, brokerId: number): readonly PartitionMove[] {
   const brokers = cluster.brokers.map((broker) => broker.id === brokerId ? { ...broker, weight: 0 } : broker);
@@ -135,7 +140,7 @@ export function planGrowth(
   return movesOf(state);
 }
 
-/** A placeholder for the id of the replaced replica. It is used when a replica is added and none is removed. */
+/** Used in place of the source broker's id when a replica is added rather than moved. */
 const NO_REPLICA = -1;
 
 function movesOf(state: BalanceState): PartitionMove[] {
@@ -162,7 +167,9 @@ function evacuate(state: BalanceState, partition: PlannedPartition, mustGo: (id:
   }
 }
 
-/** Moves apart replicas that share a rack or host unnecessarily. Returns false if nothing was moved. */
+/**
+ * Moves replicas of the same partition to different racks or hosts, where possible. Returns false if nothing was moved.
+ */
 function* spreadAllOut(state: BalanceState): Generator<void, boolean> {
   let hasMoved = false;
   for (const partition of state.partitions) {
@@ -232,7 +239,8 @@ function moveOne(state: BalanceState, stuck: Set<number>): boolean {
     const to = byLoad[low]!;
     for (let high = count - 1; high > low; high--) {
       const from = byLoad[high]!;
-      // Stops searching if this move would not improve the balance. The remaining source brokers have even less load.
+      // Stops searching if this move would not improve the balance. The source brokers are tried in descending order of
+      // load, so the remaining brokers would not improve it either.
       if (loadOf(from, from.replicas) <= loadOf(to, to.replicas + 1)) break;
       const pair = from.slot * count + to.slot;
       if (stuck.has(pair)) continue;

@@ -258,9 +258,11 @@ class Domains {
   }
 
   /**
-   * Returns how much the spread worsens if a replica moves from the broker `from` to the broker `to`. 0 means no
-   * change. The spread is measured by squaring the replica count of each domain and summing the squares. The result is
-   * half the change of that sum.
+   * Returns how much a partition's spread over failure domains (racks or hosts) worsens if one replica moves from the
+   * broker `from` to the broker `to`. 0 means no change, and a negative value is an improvement.
+   *
+   * The spread is measured as the sum of the squared replica counts of all domains. The result is half the change of
+   * that sum.
    */
   crowding(replicas: readonly number[], from: number, to: number): number {
     const left = this.#of(from);

@@ -1,7 +1,10 @@
 /**
- * Balances stored bytes and traffic, because equal replica counts do not guarantee equal load. Brokers swap replicas,
- * so that their replica counts stay the same. Partitions swap leaders, which copies no data. Load is taken only from
- * brokers that are clearly above their share, because copying costs more than a small imbalance.
+ * Balances stored bytes and traffic, because brokers with equal replica counts can still have unequal load. There are
+ * two kinds of swap. Two brokers can exchange one replica each, which keeps their replica counts the same. Two brokers
+ * can also exchange the leadership of two partitions, which copies no data.
+ *
+ * Load is moved only from brokers that are clearly above their fair share, because fixing a small imbalance is not
+ * worth the copying.
  */
 
 import { partitionPoint, sum } from "../core/collections/lists.ts";
@@ -32,8 +35,8 @@ type MayTrade = (given: PlannedPartition, taken: PlannedPartition, from: number,
 
 const sizeOf: Measure = ({ source }) => source.sizeBytes ?? 0;
 /**
- * The traffic that one replica is assumed to carry. The partition's traffic is divided equally among its replicas. In
- * reality the leader carries all of it, but leaders are chosen later.
+ * The estimated traffic of one replica: the partition's traffic divided by its number of replicas. In reality the
+ * leader carries all the traffic, but the plan has not chosen the leaders yet.
  */
 const shareOfTraffic: Measure = ({ source, replicas }) => (source.bytesPerSecond ?? 0) / replicas.length;
 const trafficOf: Measure = ({ source }) => source.bytesPerSecond ?? 0;
@@ -162,8 +165,8 @@ class Loads {
     const ideal = (from.load - to.load) / (1 / from.weight + 1 / to.weight);
     let best: { readonly given: Weighed; readonly taken: Weighed } | null = null;
     /**
-     * The load of the busier of the two brokers after the best swap found so far. A better swap must give a lower
-     * value.
+     * The best result so far: the load that the busier of the two brokers would have after the swap. Another swap is
+     * better only if it gives a lower value.
      */
     let most = from.load - this.#share * MIN_GAIN;
     for (const given of from.weighed.slice(0, MAX_COMPARED)) {

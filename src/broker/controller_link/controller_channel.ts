@@ -1,7 +1,7 @@
 /**
- * Sends a broker's requests to the active controller over one connection, which is in memory on a combined node. A
- * request that does not reach the active controller is retried until its timeout. When the controller changes, the
- * request is retried immediately.
+ * Sends a broker's requests to the active controller over one connection. The connection is in memory if this node is
+ * both broker and controller. A request that does not reach the active controller is retried until its timeout. When
+ * the controller changes, the request is retried immediately.
  */
 
 import { messageOf } from "../../core/errors.ts";

@@ -24,8 +24,8 @@ export interface LifecycleOptions
   readonly clusterId: string;
   readonly logDirs: readonly Uuid[];
   /**
-   * Whether the broker may register even if its id was removed from the cluster earlier. True for a new broker, and for
-   * one that was told to join.
+   * Whether the broker may register with an id that was removed from the cluster earlier. True on the broker's first
+   * start, and when `cluster.join` is set.
    */
   readonly joins?: boolean;
   /**
@@ -50,7 +50,10 @@ export interface LifecycleOptions
    * this data.
    */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
-  /** The `storeTerms` field of heartbeats. Default: null. */
+  /**
+   * Returns the `storeTerms` field of heartbeats: the controller terms that this node has saved for remote storage but
+   * that are missing from the metadata. If this option is omitted, the field is null.
+   */
   readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
   /** Called when the broker has registered and received its broker epoch. */
   readonly onRegistered: () => void;
@@ -61,8 +64,8 @@ export interface LifecycleOptions
 /** How long a graceful stop waits for the controller to move leaders away. */
 const SHUTDOWN_TIMEOUT_MS = 5_000;
 /**
- * How long a stopping broker tries to reach a controller. The timeout is short, because no controller is left when a
- * whole cluster stops.
+ * How long a stopping broker tries to reach a controller. The timeout is short, because all controllers may already be
+ * down when the whole cluster is stopping.
  */
 const FAREWELL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 100;
@@ -77,8 +80,9 @@ const REREGISTER_INTERVAL_MS = 1_000;
 const FAST_HEARTBEAT_MS = 20;
 
 /**
- * How long to keep retrying while the controller reports a duplicate broker id, in session timeouts. After that time,
- * the id must belong to another running broker.
+ * How long to retry the registration while the controller reports a duplicate broker id, as a multiple of the session
+ * timeout. After that time, the session of this broker's previous process has expired, so the id must belong to another
+ * running broker.
  */
 const DUPLICATE_ID_TIMEOUTS = 1.2;
 
@@ -180,8 +184,8 @@ export class BrokerLifecycle {
   async #register(): Promise<void> {
     const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
     // How long the controller has been reporting a duplicate broker id. The duplicate may be this broker's previous
-    // process, whose session has yet to expire. A hanging controller cannot expire sessions, so time spent waiting for
-    // a response is not counted. Only the pauses between attempts count.
+    // process, whose session has not expired yet. Only the pauses between attempts are counted. The time spent waiting
+    // for a response is not counted, because a controller that hangs does not expire sessions.
     let rivalMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
@@ -196,7 +200,8 @@ export class BrokerLifecycle {
             clusterId,
             logDirs,
             previousBrokerEpoch,
-            // Only the first registration sets `joins`. If the node is removed later, this process must stay removed.
+            // `joins` allows a removed node id to register, so only the first registration sets it. If an operator
+            // removes the node later, this process must not rejoin by itself.
             joins: this.#epoch < 0 && joins,
           }),
         );
@@ -253,8 +258,8 @@ export class BrokerLifecycle {
     if (directories().full.join() !== this.#toldFull || this.#hasMoved && !this.#stopping) return;
     const woken = new Promise<void>((resolve) => this.#wake = resolve);
     const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
-    // Compares with the image of the last heartbeat, so that changes that arrived during that heartbeat also end the
-    // pause.
+    // Looks for metadata changes since the last heartbeat was sent. This includes changes that arrived while that
+    // heartbeat was in flight.
     const told = this.#told;
     void metadata.waitFor((image) => this.#isNews(told, image), waitMs).then((hasNews) => {
       if (hasNews) this.#wake?.();
@@ -265,9 +270,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns whether `image` has a change that needs an immediate heartbeat (KIP-631). For example, a fenced broker must
-   * report that it has caught up before it is unfenced. Also, when a broker is stopping, all other brokers must first
-   * report that they know the new leaders of its partitions.
+   * Returns whether `image` has a change that needs an immediate heartbeat (KIP-631). For example, the controller
+   * unfences a broker only after a heartbeat shows that the broker has caught up. Also, a broker may stop only after
+   * the heartbeats of all other brokers show that they know the new partition leaders.
    */
   #isNews(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
@@ -336,8 +341,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether this broker was unregistered while running (KIP-631). If so, it may register again only after a restart.
-   * The metadata may show the removal a little later than the heartbeat response does.
+   * Returns whether this broker was unregistered while running (KIP-631). An unregistered broker may register again
+   * only after a restart. Waits briefly, because the removal may reach the local metadata later than the heartbeat
+   * response.
    */
   #wasRemoved(): Promise<boolean> {
     const { metadata, nodeId } = this.#options;
@@ -345,7 +351,10 @@ export class BrokerLifecycle {
     return metadata.waitFor((image) => image.offset >= epoch && !image.brokers.has(nodeId), REMOVAL_NEWS_MS);
   }
 
-  /** Whether the operator who removed this node has admitted it again. */
+  /**
+   * Returns true if this node was removed from the cluster at the previous call, and an operator has since allowed it
+   * to rejoin.
+   */
   #mayReturn(): boolean {
     const wasKeptOut = this.#isKeptOut;
     this.#isKeptOut = isRemoved(this.#options.metadata.image, this.#options.nodeId);

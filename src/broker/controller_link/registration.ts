@@ -26,8 +26,8 @@ export interface RegisteredAs {
    */
   readonly previousBrokerEpoch: number;
   /**
-   * Whether the broker may register even if its id was removed from the cluster earlier. True for a new broker, and for
-   * one that was told to join.
+   * Whether the broker may register with an id that was removed from the cluster earlier. True on the broker's first
+   * start, and when `cluster.join` is set.
    */
   readonly joins: boolean;
 }

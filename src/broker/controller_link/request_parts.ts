@@ -13,11 +13,11 @@ import {
 } from "../../protocol/messages/37_create_partitions.ts";
 import type { Api, Decoded } from "../../protocol/schema.ts";
 
-/** A large request is split into parts of this many topics. */
+/** A large request is split into smaller requests with this many topics each. */
 const TOPICS_PER_PART = 64;
 /**
- * The maximum number of partitions that the controller creates in one request. A larger request is not split, because
- * the controller must reject it.
+ * The maximum number of partitions that the controller creates in one request. A request above this limit is sent
+ * unsplit, so that the controller rejects it.
  */
 const MAX_PARTITIONS = 10_000;
 
@@ -30,9 +30,9 @@ export interface Cutting {
 }
 
 /**
- * Splits a CreateTopics request at the controller's limit on the number of topics. `within` has the topics up to the
- * limit. `beyond` has the excess topics, or is null if there are none. The controller would reject the excess topics
- * anyway, and sending them would delay other requests.
+ * Splits a CreateTopics request that has more topics than the controller allows in one request. `within` has the topics
+ * up to the limit. `beyond` has the remaining topics, or is null if there are none. The remaining topics need not be
+ * sent: the controller would reject them, and they would delay other requests.
  */
 export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
   if (api.key !== createTopics.key) return [request, null];
@@ -102,7 +102,10 @@ function groups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
   return all;
 }
 
-/** Merges the responses to all parts: concatenates lists and takes the maximum of numbers. */
+/**
+ * Merges the responses to a split request into one response. Lists are concatenated, and a numeric field gets the
+ * maximum value.
+ */
 export function joined<T extends object>(answers: readonly T[]): T {
   if (answers.length === 1) return answers[0]!;
   const whole: Record<string, unknown> = {};

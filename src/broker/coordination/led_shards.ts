@@ -1,7 +1,7 @@
 /**
- * Manages a coordinator's shards on this broker. The coordinator has an internal topic, and there is one shard for each
- * of its partitions that this broker leads. This module also maps a name to its partition, in the same way as all other
- * brokers and Kafka itself.
+ * Manages the shards of one coordinator (such as the group coordinator) on this broker. A shard holds the state of one
+ * partition of the coordinator's internal topic. This broker runs a shard for each such partition that it leads. This
+ * module also maps a name, such as a group id, to its partition. The mapping is the same as Kafka's.
  */
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
@@ -64,8 +64,8 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
   }
 
   /**
-   * Loads or unloads the shard of a partition that got its leader or follower role late, that is, after the metadata
-   * change was applied.
+   * Loads or unloads a partition's shard when this broker starts or stops acting as its leader without a metadata
+   * change, for example after a log repair.
    */
   onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);
@@ -103,7 +103,7 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
   }
 
   /**
-   * Whether any shard that this broker should have is still missing, because the shard's log has not been checked yet.
+   * True if a shard of this broker cannot be loaded yet, because the broker has not finished checking the shard's log.
    */
   get isIncomplete(): boolean {
     const { metadata, replicas } = this.#parts;

@@ -11,8 +11,8 @@ import { RecordCursor } from "../../records/record.ts";
 /**
  * Calls `visit` for every batch of a log, including transaction markers. Throws if the log cannot be read.
  *
- * It also reads beyond the high watermark, which a new leader may not know yet. This is safe: either the whole log gets
- * committed, or this broker soon loses the leadership.
+ * The replay continues beyond the high watermark, because a new leader may not know the high watermark yet. This is
+ * safe: either the whole log gets committed, or this broker soon loses the leadership.
  */
 export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => void): Steps<void> {
   const endOffset = log.logEndOffset;
@@ -34,8 +34,8 @@ export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => voi
 }
 
 /**
- * Calls `visit` for each record of a batch that has a key; returns the number of records in the batch. A record that
- * `visit` cannot read is skipped, so that the others are not lost.
+ * Calls `visit` for each record in a batch, except records without a key. If `visit` cannot read a record, only that
+ * record is skipped. Returns the number of records in the batch.
  */
 export function visitRecords(
   batch: BatchCursor,

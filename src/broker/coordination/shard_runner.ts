@@ -15,12 +15,15 @@ import type { Partition } from "../replica/partition.ts";
 import { replayLog } from "./log_replay.ts";
 import { type KeyValue, type RunnerParts, ShardWriter } from "./shard_writer.ts";
 
-/** A request to the shard without its token, which the runner adds. */
+/**
+ * A request to the shard, without the `token` field. The runner adds the token, and uses it to match the reply to the
+ * request.
+ */
 export type WithoutToken<Request> = Request extends unknown ? Omit<Request, "token"> : never;
 
 /** The delay before the log is read again after a failure. */
 const LOAD_RETRY_MS = 5_000;
-/** The delay after an error. When it has passed, the shard continues with any work that is due. */
+/** After the shard throws an error, it gets a timer event after this delay, so that it continues its pending work. */
 const AFTER_ERROR_MS = 100;
 
 /** Runs one coordinator shard. The type parameter `Event` covers all inputs of the shard, including requests. */
@@ -59,8 +62,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   protected abstract encode(record: Record): KeyValue;
 
   /**
-   * Returns the group id or transactional id that `what` refers to, for logging. Returns undefined if `what` refers to
-   * several ids.
+   * Returns the group id or transactional id of a record or event, for logging. Returns undefined if there are several
+   * ids.
    */
   protected abstract ownerOf(what: Record | Event): string | undefined;
 
@@ -181,8 +184,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
         stack: error instanceof Error ? error.stack : undefined,
       });
       if ("token" in (event as object)) this.#answerFailed(event as Request);
-      // Schedules a tick. The shard may still hold undelivered effects from before the error, and its other deadlines
-      // may be due.
+      // Schedules a timer event, so that the shard continues after the error. The shard may still have records to
+      // append, replies to send, or expired deadlines.
       this.#arm(this.#parts.clock.monotonicMs() + AFTER_ERROR_MS);
     }
   }
@@ -190,7 +193,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   #answerFailed(request: Request): void {
     const { token } = request;
     this.#replies.get(token)?.(this.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR));
-    // Installs an empty callback, because the shard may still respond to the request later.
+    // The shard may still reply to this request later. The empty callback discards that reply.
     this.#replies.set(token, () => {});
   }
 

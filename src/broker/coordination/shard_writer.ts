@@ -125,8 +125,8 @@ export class ShardWriter<Record> {
           const refusal = this.#flush(whole, transaction);
           whole = [];
           before = this.#builder.mark();
-          // The batch that was just flushed may hold earlier records of this append. If that batch failed, the append
-          // fails too, and its remaining records are skipped.
+          // The batch that was just written may contain earlier records of this append. If writing that batch failed,
+          // the whole append fails, and its remaining records are skipped.
           if (index > 0) errorCode = refusal;
           if (errorCode !== ErrorCode.NONE) break;
         }
@@ -188,8 +188,8 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Calls the function `append` to write to the partition. Then tells the shard the result for each entry of `appends`.
-   * Returns NONE, or the error code if the write was rejected.
+   * Writes to the partition by calling the callback `append`. `appends` lists the shard's pending writes that this call
+   * covers; the shard is notified of the result of each. Returns NONE, or the error code if the write was rejected.
    */
   #write(appends: readonly ShardAppend<Record>[], append: (partition: Partition) => AppendResult): number {
     const { partition, logger } = this.#parts;

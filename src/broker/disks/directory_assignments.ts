@@ -1,8 +1,8 @@
 /**
- * Reports a replica's log directory to the controller if the metadata names a different directory
- * (AssignReplicasToDirs, KIP-858). This can happen because a broker with several directories chooses one itself, or
- * because a replaced disk has a new directory id. The controller needs to know the directory, because a replica may
- * lead only if its directory works.
+ * Tells the controller which log directory holds a replica, if the metadata names a different directory
+ * (AssignReplicasToDirs, KIP-858). The two can differ because a broker with several directories chooses the directory
+ * itself, or because a replaced disk has a new directory id. The controller needs the right directory, because a
+ * replica in a failed directory must not become leader.
  */
 
 import { messageOf } from "../../core/errors.ts";

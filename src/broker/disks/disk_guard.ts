@@ -27,9 +27,12 @@ interface Guarded {
 }
 
 const LOOK_INTERVAL_MS = 250;
-/** The reserve is at most this fraction of the disk's size. This limit matters for small disks. */
+/** The reserved disk space is limited to this fraction of the disk's size. This limit matters for small disks. */
 const LARGEST_PART = 1 / 20;
-/** Producers may continue once the free space is more than the reserve multiplied by this factor. */
+/**
+ * After a disk was nearly full, produce requests are accepted again when the free space exceeds the reserved space
+ * times this factor.
+ */
 const RESUME_FACTOR = 1.25;
 
 export class DiskGuard {

@@ -31,8 +31,8 @@ export interface PartitionReadOptions {
   readonly minOneBatch: boolean;
   readonly byTopicId: boolean;
   /**
-   * False when the request is processed again after a wait. In that case the follower's state in the request is out of
-   * date.
+   * True on the first read for a request. False when the partition is read again after a wait; the follower offsets in
+   * the request are then out of date.
    */
   readonly isFirst: boolean;
 }
@@ -120,9 +120,9 @@ function isStored(
 }
 
 /**
- * Returns the records that are already loaded from remote storage, or null if the requested offset is on the local
- * disk. This function never waits for a load. Instead, the fetch request waits for the load in the same way as it waits
- * for new records.
+ * Returns the requested records from remote storage, if they are already loaded. Returns null if the requested offset
+ * is on the local disk. This function never waits for remote storage. The fetch request does the waiting, in the same
+ * way as it waits for new records.
  */
 function readStored(
   partition: Partition,
@@ -160,8 +160,8 @@ function servingReplica(
   if (replica?.isLeader === true) return replica;
   const found = byTopicId ? replicas.leaderById(topicId, index) : replicas.leaderOf(topic, index);
   if (typeof found !== "number" || !reader.mayReadFollowers) return found;
-  // A replica that was elected but has not started to lead must not serve reads. Its last records may be missing, and
-  // consumers would trust its "out of range" error.
+  // Only a real follower may serve the read. A replica that was elected but has not started to lead may lack its last
+  // records. It would return OFFSET_OUT_OF_RANGE for those records, and consumers would reset their offsets.
   const isFollower = replica?.log.offline === null && replica.state.leader >= 0 &&
     replica.state.leader !== replica.localId;
   return isFollower ? replica : found;

@@ -59,8 +59,8 @@ function beginSession(
   const kind = { usesTopicIds: apiVersion >= FIRST_TOPIC_ID_VERSION, isFollower: isFollower(request) };
   const maxSessions = config.get("max.incremental.fetch.session.cache.slots");
   const session = fetchSessions.create(kind, platform.clock.monotonicMs(), maxSessions);
-  // Removes a follower's session when its connection closes. The follower starts a new session when it reconnects, and
-  // the old session would still cost time at every append.
+  // Removes a follower's session when its connection closes. The follower starts a new session when it reconnects. If
+  // the old session were kept, every append would still spend time notifying it.
   if (session?.links.isFollower === true) connection.onClose(() => fetchSessions.remove(session.id));
   return session;
 }
@@ -92,8 +92,8 @@ function name(session: FetchSession, one: FetchedPartition): void {
     known.lastFetchedEpoch = one.lastFetchedEpoch;
     known.logStartOffset = one.logStartOffset;
     known.maxBytes = one.maxBytes;
-    // Forces the partition into the next response to a follower, because the follower may have discarded the last
-    // response. A follower does that when it must flush or truncate its log, or when it gets a new epoch.
+    // Forces the partition into the next response, because the follower may have discarded the previous response. A
+    // follower discards a response when it must flush or truncate its log, or when the leader epoch changes.
     if (session.links.isFollower) known.toldLogStartOffset = -1;
   }
   session.links.name(known ?? one);

@@ -70,8 +70,8 @@ export interface FetchReader {
    */
   onFetch(partition: Partition, wanted: FetchedPartition): number;
   /**
-   * Called when the reader has records that the partition lacks. Returns whether the reader must retry instead of
-   * truncating its log.
+   * Called when the reader's log has records that the local log lacks. Returns true if the reader must retry the fetch
+   * instead of truncating its log.
    */
   onAhead(partition: Partition): boolean;
   /**
@@ -126,8 +126,8 @@ class ConsumerReader implements FetchReader {
   }
 
   /**
-   * The maximum number of bytes per response to copy in memory. The limit is lower while other clients are not reading
-   * their responses.
+   * The maximum number of bytes per response to copy in memory. The limit shrinks when unsent responses use much
+   * memory, which happens when clients read slowly.
    */
   get copiedBytes(): number {
     return Math.min(COPIED_BYTES, this.#context.connection.answerBytes ?? COPIED_BYTES);
@@ -240,7 +240,7 @@ class FollowerReader implements FetchReader {
   }
 
   /**
-   * If a follower is subject to throttling and is not in sync, the records sent to it count against the leader's quota
+   * Counts the sent bytes against the leader's replication quota, if the follower is throttled and out of sync
    * (KIP-73).
    */
   onGiven(partition: Partition, bytes: number): void {

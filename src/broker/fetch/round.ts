@@ -11,7 +11,10 @@ import type { Partition } from "../replica/partition.ts";
 import { type PartitionRead, readPartition, refusedRead } from "./partition_reads.ts";
 import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
 
-/** With more partitions than this, repeating a request's reads after a wait may take a millisecond. */
+/**
+ * A request with more partitions than this yields to the event loop before it is read again after a wait. Reading so
+ * many partitions may take a millisecond.
+ */
 const MANY_PARTITIONS = 32;
 
 /** A request, its sender and its partitions. */
@@ -117,8 +120,8 @@ function hasMore(partition: Partition | undefined, { fetchOffset }: FetchedParti
 }
 
 /**
- * Returns whether a partition must be read again even if it does not change. This is the case if `read` was throttled
- * or has something to report.
+ * Returns whether the next fetch must read a partition again, even if the partition does not change. This is true if
+ * the result `read` was throttled, or has anything to report, such as records, an error or new offsets.
  */
 export function isLeftOver(wanted: FetchedPartition, read: PartitionRead): boolean {
   return read.isThrottled || hasNews(wanted, read);
@@ -220,9 +223,11 @@ class RoundBuilder implements Round {
   }
 
   /**
-   * Updates the fetch session after a read, so that the next fetch revisits a partition that has unread records. If
-   * records were sent to a follower, the partition is skipped until a request of the follower lists it again. A
-   * consumer is different: if its next request does not list the partition, it gets the same result again.
+   * Updates the fetch session after a read, so that the next fetch reads the partition again if unread records remain.
+   *
+   * After a follower has been sent records, the partition is skipped until the follower lists it in a request again.
+   * For a consumer, the partition is not skipped: if the next request does not list the partition, the consumer gets
+   * the same result again.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
     const links = this.#fetch.plan.session?.links;
@@ -243,8 +248,9 @@ class RoundBuilder implements Round {
 }
 
 /**
- * Returns how many bytes may still be added to a response, or 0 if that is less than one percent of the limit. To fill
- * such a small space, the broker would have to search all other partitions for a small batch, perhaps on disk.
+ * Returns how many bytes may still be added to a response. Returns 0 if less than one percent of the limit is left.
+ * Filling such a small space is too expensive: the broker would have to search all remaining partitions for a small
+ * batch, perhaps on disk.
  */
 function whatIsLeft(bytes: number, limitBytes: number): number {
   return bytes < limitBytes / 100 ? 0 : bytes;

@@ -56,8 +56,8 @@ export class FetchSession {
   /** Settles when the current read for a request of this session is done; null while no read is in progress. */
   reading: Promise<void> | null = null;
   /**
-   * The other inputs that affect a consumer's responses, apart from the partitions. Examples are the consumer's
-   * isolation level, rack and permissions.
+   * The values that affect a consumer's responses but are not partition data, such as the consumer's isolation level,
+   * rack and permissions.
    */
   #view: readonly unknown[] = [];
   #lastOrder = 0;
@@ -91,8 +91,8 @@ export class FetchSession {
   }
 
   /**
-   * Marks all partitions as changed if `view` has changed since the last request. `view` lists the inputs of a response
-   * apart from the partitions, such as the client's permissions.
+   * Marks all partitions as changed if `view` differs from the previous request's `view`. `view` lists the values that
+   * affect a response but are not partition data, such as the client's permissions.
    */
   lookFrom(view: readonly unknown[]): void {
     const before = this.#view;

@@ -1,19 +1,19 @@
 /**
- * Tracks which partitions of a fetch session have changed. A leader may share thousands of partitions with a follower
- * that fetches a thousand times a second, and a consumer may read as many, so idle partitions must cost nothing:
- * partitions notify the session of changes, and a fetch checks only those, the partitions that it names, and those
- * whose answer must be repeated.
+ * Tracks which partitions of a fetch session have changed, so that idle partitions cost nothing. This matters because a
+ * session may have thousands of partitions, and a follower may fetch a thousand times a second.
  *
- * | event                                                      | named | changed |
- * | ---------------------------------------------------------- | ----- | ------- |
- * | the client names the partition                             | yes   | yes     |
- * | a fetch is about to read it                                |       | no      |
- * | a follower is sent its records                             | no    |         |
- * | the answer had no room for it, or the next one may differ  |       | yes     |
- * | records are appended, or its state changes                 |       | yes     |
+ * Each partition has two flags, "named" and "changed". A fetch reads only the partitions that have both flags set. The
+ * table shows how each event sets the flags; an empty cell leaves the flag as it is.
  *
- * The next fetch checks the partitions that are named and changed. A follower names a partition again when it fetches
- * from behind what it was sent.
+ * | event                                                                       | named | changed |
+ * | --------------------------------------------------------------------------- | ----- | ------- |
+ * | a request lists the partition                                               | yes   | yes     |
+ * | a fetch is about to read the partition                                      |       | no      |
+ * | records of the partition are sent to a follower                             | no    |         |
+ * | the response had no room for the partition, or the next response may differ |       | yes     |
+ * | records are appended, or the partition's state changes                      |       | yes     |
+ *
+ * A follower lists a partition again when it requests the records that follow the ones it has received.
  */
 
 import type { FetchedPartition } from "./session.ts";
@@ -67,9 +67,9 @@ class SessionLink implements FetchWaiter {
   }
 
   /**
-   * Handles a partition change while no fetch is waiting. A consumer's session then stops listening to the partition,
-   * because one notification is enough until the next fetch. The next fetch may also never come, because a session
-   * stays alive after its connection has closed.
+   * Handles a partition change while no fetch is waiting. A consumer's session then unsubscribes from the partition
+   * until the next fetch, because one notification is enough. This also keeps abandoned sessions cheap: a session stays
+   * alive after its connection has closed.
    */
   #onMissed(isUrgent: boolean): void {
     if (this.#links.isFollower) return;
@@ -118,15 +118,15 @@ export class SessionLinks {
   set waiting(watch: FetchWatch | null) {
     this.#waiting = watch;
     if (watch === null || this.isFollower) return;
-    // Listens again to the changed partitions. They stopped notifying the session after their first change, but the
-    // waiting fetch needs later changes too.
+    // Subscribes to the changed partitions again. The session unsubscribed from each partition at its first change, but
+    // the waiting fetch must be notified of later changes too.
     for (const one of this.#changed) this.#links.get(one)?.begin();
   }
 
   /**
-   * Subscribes the session to changes of a partition, just before the partition is read. The caller passes the wait
-   * list `place` on every read, because the partition may not have been on this broker when the client added it to the
-   * session.
+   * Subscribes the session to changes of a partition. Called just before each read of the partition. `place` is the
+   * partition's list of waiting fetches. It is passed on every call, because the partition may arrive on this broker
+   * after the client has added it to the session.
    */
   listen(wanted: FetchedPartition, place: FetchPlace | undefined): void {
     this.#changed.delete(wanted);
@@ -145,8 +145,9 @@ export class SessionLinks {
   }
 
   /**
-   * Returns the changed partitions. A partition is left out if the follower has not yet confirmed the records that it
-   * was last sent. For a consumer, the result is sorted by `order`, so that recently served partitions come last.
+   * Returns the changed partitions that the next fetch must read. If records of a partition were sent to a follower,
+   * the partition is left out until the follower lists it in a request again. For a consumer, the result is sorted so
+   * that recently served partitions come last.
    */
   toRead(): FetchedPartition[] {
     const found: FetchedPartition[] = [];
@@ -162,7 +163,10 @@ export class SessionLinks {
     this.#links.delete(wanted);
   }
 
-  /** Closes the session. A waiting request of a consumer is answered, because it would get no more notifications. */
+  /**
+   * Closes the session. If a consumer's request is waiting, it is answered now, because the closed session could no
+   * longer wake it.
+   */
   close(): void {
     this.#isClosed = true;
     for (const link of this.#links.values()) link.end();

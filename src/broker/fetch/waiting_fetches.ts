@@ -15,7 +15,10 @@ export class WaitingFetches {
   readonly storedReaders = new FetchPlace();
   /** Followers that wait for the log to grow. */
   readonly replicas = new FetchPlace();
-  /** Bytes appended since the high watermark was last at the end of the log. */
+  /**
+   * The number of appended bytes that consumers cannot read yet, because they are above the high watermark. This is an
+   * estimate.
+   */
   #unreadableBytes = 0;
   /** The approximate number of bytes that are below the high watermark but are still hidden by open transactions. */
   #unstableBytes = 0;
@@ -31,8 +34,8 @@ export class WaitingFetches {
   }
 
   /**
-   * Called when this replica becomes leader. If the high watermark is below the log end, the size of the whole log is
-   * used as the number of unreadable bytes.
+   * Called when this replica becomes leader. The number of bytes above the high watermark is unknown at this point. If
+   * there are any, the size of the whole log is used as an upper bound.
    */
   onLeader(log: PartitionLog): void {
     if (log.highWatermark < log.logEndOffset) this.#unreadableBytes = log.sizeBytes;

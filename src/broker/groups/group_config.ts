@@ -11,8 +11,8 @@ type GroupConfigName = keyof typeof groupTable;
 type Limits = readonly [min: BrokerConfigName, max: BrokerConfigName];
 
 /**
- * Maps each group config to the broker config that provides its default. An entry can also name the broker configs that
- * hold the minimum and maximum for a group's own value.
+ * Maps each group config to the broker config that provides its default. An entry may also name two more broker
+ * configs: the minimum and the maximum that a group may set.
  */
 const ofBroker: Partial<Record<GroupConfigName, readonly [BrokerConfigName, Limits?]>> = {
   "consumer.session.timeout.ms": ["group.consumer.session.timeout.ms"],

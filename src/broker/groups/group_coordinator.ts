@@ -99,8 +99,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Logs a warning if the log holds records that this broker keeps but does not support, such as the records of streams
-   * groups. The warning is logged only after all shards on this broker are loaded, and is not repeated.
+   * Logs a warning if `__consumer_offsets` has records of an unsupported feature, such as streams groups. The broker
+   * keeps these records but does not use them. The warning is logged once, after all shards on this broker are loaded.
    */
   #tellKept(): void {
     const shards = [...this.shards];

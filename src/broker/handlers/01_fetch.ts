@@ -105,11 +105,11 @@ function answerOrWait(broker: BrokerContext, fetch: Fetch, round: Round): Answer
   const enough = round.urgent || round.isFull || round.bytes >= minBytes ||
     maxWaitMs(broker, fetch, round) <= 0;
   const isEmpty = plan.partitions.length === 0 && (plan.session?.partitions.size ?? 0) === 0;
-  // Responds at once to the request that opens a follower's session. The follower can then add partitions without
-  // waiting for this response.
+  // Responds at once to the request that opens a follower's session. The follower needs the session id from this
+  // response before it can add more partitions.
   const begins = !plan.incremental && plan.session?.links.isFollower === true;
-  // Also responds at once if anything has changed since the first partition was read, because a watch created now would
-  // miss that change.
+  // Also responds at once if a partition changed while the partitions were being read. A wait that starts now would not
+  // be notified of that change.
   if (enough || isEmpty || begins || hasMovedOn(broker, fetch, round)) return respond(broker, fetch, round);
   return waitThenAnswer(broker, fetch, round);
 }
@@ -183,8 +183,8 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     if (read.isThrottled) session?.links.change(wanted);
     if (plan.incremental && !hasNews(wanted, read)) continue;
     countRead(broker, fetch.reader, wanted, read);
-    // If the response reports a diverging epoch, its offsets do not count as sent. The follower will truncate its log
-    // and ignore the rest of the response.
+    // A follower ignores the high watermark and log start offset in a response that reports a diverging epoch; it only
+    // truncates its log. So in that case, the session records both offsets as not sent.
     const isTaken = read.divergingEpoch === undefined;
     wanted.toldHighWatermark = isTaken ? read.highWatermark : -1;
     wanted.toldLogStartOffset = isTaken ? read.logStartOffset : -1;

@@ -176,8 +176,8 @@ async function search(partition: Partition, timestamp: Long): Promise<TimestampS
   const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
   if (stored !== null) return stored;
   const local = await offsetForTimestamp(log, timestamp);
-  // Searches again if the local log start offset has moved. In that case a local segment was deleted during the search,
-  // and both the remote search and the local search may have missed it.
+  // Searches again if the local log start offset has moved, which means that a local segment was deleted during the
+  // search. Both the remote search and the local search may have missed that segment.
   return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
 }
 

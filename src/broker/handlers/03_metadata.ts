@@ -1,13 +1,15 @@
 /**
- * Metadata (3): brokers, the controller, topics and their leaders.
+ * Metadata (3): returns brokers, the controller, topics and their leaders.
  *
  * In v0, an empty list requests all topics. From v1, null requests all topics, and an empty list requests none. v4+:
- * `allowAutoTopicCreation`. v8+: authorized operations (KIP-430); those of the cluster are returned only up to v10.
- * v10+: topic ids; v12 allows requests by id (KIP-516).
+ * `allowAutoTopicCreation`. v8+: authorized operations (KIP-430); the cluster's authorized operations are returned only
+ * up to v10. v10+: topic ids; v12 allows requests by id (KIP-516).
  *
- * If a client may not describe a topic, it does not learn whether the topic exists, and the list of all topics omits
- * the topic. If this request creates a topic, the response has the topic's leaders rather than LEADER_NOT_AVAILABLE.
- * The exception is a topic that was just deleted.
+ * A client without the DESCRIBE permission on a topic does not learn whether the topic exists, and the list of all
+ * topics omits that topic.
+ *
+ * If the request auto-creates a topic, the response already has the topic's leaders, rather than LEADER_NOT_AVAILABLE.
+ * But a topic that was just deleted is first reported as unknown.
  */
 
 import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";

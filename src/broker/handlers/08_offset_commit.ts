@@ -1,6 +1,6 @@
 /**
- * OffsetCommit (8): stores positions of a group. v10: topics by id (KIP-848). Unknown topics and partitions are
- * rejected here individually; the rest goes to the group's shard.
+ * OffsetCommit (8): stores the committed offsets of a group. v10: topics by id (KIP-848). This handler rejects each
+ * unknown topic or partition, and passes the other offsets to the group coordinator.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

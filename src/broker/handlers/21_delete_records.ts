@@ -69,7 +69,8 @@ async function deleteBelow(
   const partition = broker.replicas.leaderOf(topic, partitionIndex);
   if (typeof partition === "number") return refuse(partition);
   if (partition.log.offline !== null) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
-  // As in Kafka, records cannot be deleted from a topic that is only compacted, because it needs its old records.
+  // As in Kafka, DeleteRecords is rejected if the topic's `cleanup.policy` is only `compact`. Such a topic needs its
+  // old records.
   const { cleanupDelete, cleanupCompact } = partition.log.config;
   if (cleanupCompact && !cleanupDelete) return refuse(ErrorCode.POLICY_VIOLATION);
   const target = offset === HIGH_WATERMARK ? partition.highWatermark : offset;
@@ -77,14 +78,14 @@ async function deleteBelow(
   const { tier } = partition;
   if (tier !== null && !await isGivenUpInStore(tier, target)) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   partition.raiseLogStart(target);
-  // The log start offset stays below the target if the disk failed while segments were removed.
+  // If the log start offset is still below the target, a disk error occurred while segments were being removed.
   if (partition.log.logStartOffset < target) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
   const deleted = partition.deleted(target);
   const outcome = deleted === true || await within(broker.platform.timers, timeoutMs, deleted);
   if (outcome === null) return refuse(ErrorCode.REQUEST_TIMED_OUT);
   if (!outcome) return refuse(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  // Reports a low watermark of at least `target`. The actual low watermark can be lower if a replica missed the
-  // deletion and has just come back.
+  // Reports a low watermark of at least `target`. The actual low watermark can be lower: a replica that was offline
+  // during the deletion may have just come back.
   const lowWatermark = Math.max(target, tier?.startOffset ?? partition.lowWatermark);
   return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
 }

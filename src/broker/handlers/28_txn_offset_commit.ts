@@ -67,9 +67,9 @@ async function commit(
 }
 
 /**
- * Verifies that the group's partition belongs to the transaction. If it did not, it would never get the transaction's
- * marker. On success, returns the verification guard for the append, or null if no guard is needed. On failure, returns
- * an error code.
+ * Verifies that the group's `__consumer_offsets` partition belongs to the transaction. Otherwise the partition would
+ * never get the transaction's commit or abort marker. On success, returns the verification guard for the append, or
+ * null if no guard is needed. On failure, returns an error code.
  */
 async function admit(
   broker: BrokerContext,

@@ -4,7 +4,8 @@
  * done. A replica that is not on this broker yet gets REPLICA_NOT_AVAILABLE, and is later created in the requested
  * directory.
  *
- * With the Sluice extension `acceptedLosses`, an operator accepts that the records missing from a replica are lost.
+ * Sluice adds the request field `acceptedLosses`. An operator uses it to accept that the missing records of a damaged
+ * replica are permanently lost.
  */
 
 import { DiskError } from "../../platform/disk.ts";

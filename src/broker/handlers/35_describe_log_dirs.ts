@@ -30,7 +30,8 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
       if (topics !== undefined) addTo(topics, topic, one);
     };
     const futures = new Map(broker.logMoves.futures().map((future) => [future.log.name, future]));
-    // Looks up the directories now, because a replica may be gone by the time it is described.
+    // Looks up the log directory of every replica first, because a replica may be removed from this broker while the
+    // response is being built.
     const places = wantedPartitions(broker, request)
       .map((partition) => ({ partition, directory: broker.replicas.directoryOf(partition) }));
     for (const { partition, directory } of places) {

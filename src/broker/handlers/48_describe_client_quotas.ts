@@ -31,9 +31,8 @@ export function describeClientQuotasHandler({ access, metadata }: BrokerContext)
 }
 
 /**
- * Sorts quota entities into the order in which Kafka returns them, which is the iteration order of its Java hash maps.
- * Depending on the filter, Kafka iterates either the map of all entities, or its lookup maps for the filter's
- * components.
+ * Sorts quota entities into the order in which Kafka returns them. That order is the iteration order of a Java hash
+ * map. The filter determines which map Kafka iterates: the map of all entities, or an index for one filter component.
  */
 function ordered(all: readonly QuotaEntity[], components: readonly Component[]): readonly QuotaEntity[] {
   const entities = inMapOrder(all, hashOf);

@@ -47,8 +47,8 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
 }
 
 /**
- * Returns the address to report for a broker. An in-process client passes the address on to external clients. So it
- * gets the broker's registered network address, not the in-memory one.
+ * Returns the address to report for a broker. A client inside this process gets the broker's registered network
+ * address, not the in-memory address, because it passes the address on to external clients.
  */
 function shownAddress(broker: BrokerContext, id: NodeId, context: RequestContext): Address {
   const { local, listener } = context.connection;

@@ -13,7 +13,7 @@ import type { BrokerContext } from "../context.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { checkOffsetsChange, failure, topicToChange } from "../shares/share_requests.ts";
 
-/** The error for a topic in which the group has no offsets. The message is the same as Kafka's. */
+/** The error that is returned if the group has no offsets for a topic. The message is the same as Kafka's. */
 const NO_STATE = failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete.");
 
 export function deleteShareGroupOffsetsHandler(broker: BrokerContext): Handler {

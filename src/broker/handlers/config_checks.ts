@@ -1,7 +1,7 @@
 /**
- * Config checks that must run on this broker and not on a controller. They cover whether files are readable, whether
- * addresses are free, and the levels of the broker's loggers. As in Kafka, each resource is rejected separately. A
- * client sees the reason for a rejection only if it may change the resource.
+ * Config checks that must run on this broker and not on a controller. They check that files are readable, that
+ * addresses are free, and that logger levels are valid. As in Kafka, each resource is rejected separately. A client
+ * sees the reason for a rejection only if it has permission to change the resource.
  */
 
 import { applyChanges } from "../../config/changes/alter.ts";

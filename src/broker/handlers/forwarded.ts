@@ -1,6 +1,6 @@
 /**
  * Forwards the requests that only the controller can answer, so that clients need not find the controller (KIP-590). A
- * request keeps its API version. A request for many topics is split into parts.
+ * request keeps its API version. A request for many topics is split into several smaller requests.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -30,8 +30,8 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
   };
   const forward = <A extends Api>(api: A): Handler =>
     handler(api, async (request, context) => {
-      // Only config requests are checked asynchronously before they are forwarded. Other requests must be forwarded at
-      // once, because they may point into a buffer that is invalid after an `await`.
+      // Only config requests go through an asynchronous check before they are forwarded. Other requests must be
+      // forwarded at once, because their fields may refer to a network buffer that is invalid after an `await`.
       const configs = configsRequest(api, request);
       if (configs !== null) {
         const answer = await checkedConfigs(broker, { request: configs, context }, async (checked) => {
@@ -44,11 +44,11 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       const [within, beyond] = withinReach(api, request);
       for (const part of partsOf(api, within, cutting)) {
         if (answers.length > 0) {
-          // Waits until the previous part of the request is applied. Other clients are then delayed by at most one
-          // part, not by the whole request.
+          // A large request is sent as several smaller requests. Waits until the previous small request is applied, so
+          // that other clients wait for one small request at most.
           await broker.metadata.whenCaughtUp();
-          // Yields to the event loop. If the controller runs in this process, all parts could otherwise run in one
-          // iteration.
+          // Yields to the event loop. If the controller runs in this process, all pieces of a split request could
+          // otherwise run in one iteration and block other work.
           await broker.platform.timers.yield();
         }
         answers.push(await ask(broker, api, part, context));

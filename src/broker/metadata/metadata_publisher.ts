@@ -23,7 +23,10 @@ export class MetadataPublisher {
   readonly #options: PublisherOptions;
   /** Settles when the last queued image is applied; null when no image is queued. */
   #applying: Promise<void> | null = null;
-  /** Holds the newest image until the metadata contains this broker's registration. Null afterwards. */
+  /**
+   * The newest metadata image, which is held back until an image contains this broker's registration. Null from then
+   * on.
+   */
   #behind: MetadataImage | null;
 
   constructor(options: PublisherOptions) {
@@ -50,7 +53,10 @@ export class MetadataPublisher {
     this.#apply(image, compareImages(metadata.image, image));
   }
 
-  /** Applies images in order: synchronously if that fits into one event loop turn, otherwise in steps. */
+  /**
+   * Applies metadata images in order. A small change is applied synchronously. A large change is spread over several
+   * event loop iterations.
+   */
   #apply(image: MetadataImage, change: MetadataChange): void {
     const { context: { metadata, platform, replicas }, onInForce } = this.#options;
     const begin = () => runSteps(this.#begin(image, change), { loop: platform, what: "metadata" });

@@ -18,8 +18,8 @@ const FIRST_OFFLINE_VERSION = 5;
 export class TopicDescriptions {
   readonly #metadata: MetadataCache;
   /**
-   * The brokers that the cached entries were computed with. When the brokers change, the cache is cleared, because
-   * offline replicas depend on them.
+   * The broker list at the time when the entries were cached. The cache is cleared when the broker list changes,
+   * because the offline replicas in each entry depend on that list.
    */
   #brokers: MetadataImage["brokers"] | null = null;
   /** The cached entries, keyed by topic image. A changed topic has a new image object, so it misses the cache. */

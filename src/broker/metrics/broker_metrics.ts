@@ -137,8 +137,8 @@ export class BrokerMetrics {
   }
 
   /**
-   * Returns the time at which a producer's transaction was opened in a partition. Uses the broker's own history of
-   * offsets if possible, because record timestamps are unreliable.
+   * Returns the time at which a producer's transaction was opened in a partition. Record timestamps are unreliable. So
+   * this method prefers the time at which the high watermark passed the transaction's first offset.
    */
   #openSince(partition: Partition, { currentTxnFirstOffset, lastTimestampMs }: ProducerEntry): number {
     return this.#history.readableSince(partition, currentTxnFirstOffset) ?? lastTimestampMs;

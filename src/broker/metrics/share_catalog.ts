@@ -62,7 +62,7 @@ export const shareMetrics: Metrics<BrokerView> = [
 
 /**
  * Computes each share group's lag from the share coordinator's stored state. Partition leaders cannot provide the lag,
- * because they keep no state for a group without workers.
+ * because they keep no state for a group without active consumers.
  */
 function lagsByGroup({ broker, metrics }: BrokerView): Map<string, number> {
   const lags = new Map<string, number>();

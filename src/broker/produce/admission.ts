@@ -1,6 +1,7 @@
 /**
- * The checks and transformations that are applied to a producer's batch before it is appended. The list of steps is
- * rebuilt when a topic's configs change. So a batch goes only through the steps for features that its topic uses.
+ * The checks and transformations that are applied to a producer's batch before it is appended. Each topic has its own
+ * list of steps, which covers only the features that the topic uses. The list is rebuilt when the topic's configs
+ * change.
  */
 
 import type { TopicConfig } from "../../config/table.ts";

@@ -122,12 +122,13 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
 }
 
 function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
-  // Does not return the out-of-order error if this broker may have lost leadership, because a new leader may have the
-  // missing records. Producers treat the out-of-order error as data loss, and librdkafka treats it as fatal.
+  // Does not return OUT_OF_ORDER_SEQUENCE_NUMBER if this broker may have lost leadership. The batches that seem to be
+  // missing may be on the new leader. Producers treat this error as data loss, and librdkafka treats it as fatal.
   const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
   const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };
-  // The log start offset lets a producer see whether its earlier records were deleted (KIP-360).
+  // Includes the log start offset in the error response, so that the producer can tell whether its earlier records were
+  // deleted (KIP-360).
   return isWhole(refused) ? { ...refusal, logStartOffset: partition.log.logStartOffset } : refusal;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Checks writes to the topic that holds the deployed stream programs. Brokers execute the contents of this topic. So a
- * write needs ALTER on the cluster, and the broker adds the sender's identity to each record.
+ * Checks writes to the topic that holds the deployed stream programs. Brokers execute the programs in this topic. For
+ * that reason, a write needs the ALTER permission on the cluster, and the broker adds the sender's identity to each
+ * record.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -24,8 +25,8 @@ export function mayWritePrograms(access: Access, asker: Asker): boolean {
 }
 
 /**
- * Returns the batch with a sender header, which replaces any existing sender header. The input must be exactly one
- * valid, uncompressed, non-transactional batch; otherwise the result is null.
+ * Returns a copy of the batch in which each record has a header that names the sender. An existing sender header is
+ * replaced. Returns null unless the input is exactly one valid, uncompressed, non-transactional batch.
  */
 export function signedBatch(bytes: Uint8Array | null, sender: Principal): Uint8Array | null {
   if (bytes === null || verifyBatch(bytes, 0, { fromProducer: true }) !== null) return null;

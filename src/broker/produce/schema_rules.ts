@@ -12,7 +12,7 @@ export interface PartRule {
 
 export interface SchemaRules {
   readonly parts: readonly PartRule[];
-  /** Whether the parts are also validated against their schemas. */
+  /** Whether keys and values are also validated against their schemas. */
   readonly isDataChecked: boolean;
 }
 
@@ -37,8 +37,8 @@ export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
 }
 
 /**
- * Returns the subject name strategy. The config exists under both a Confluent name and a Redpanda name. If one of them
- * is set to something other than the default, `TopicNameStrategy`, that value is used.
+ * Returns the subject name strategy. The same setting has two config names, Confluent's and Redpanda's, and `names`
+ * holds the values of both. A value other than the default (`TopicNameStrategy`) takes precedence.
  */
 function strategyOf(names: readonly string[]): SubjectNameStrategy {
   const chosen = names.map((name) => name.slice(name.lastIndexOf(".") + 1) as SubjectNameStrategy);

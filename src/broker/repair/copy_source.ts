@@ -16,8 +16,8 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 const STORE = "remote storage";
 
 /**
- * The data that another replica holds for a missing offset range. It covers only the start of the range, up to the
- * offset `to`.
+ * The data that another replica has for an offset range that is missing locally. The data may cover only the first part
+ * of the range; it ends at the offset `to`.
  */
 type Holding =
   | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
@@ -62,8 +62,8 @@ export async function findCopy(
 }
 
 /**
- * Looks for a copy of the range in remote storage. If a whole segment is missing locally, it is not downloaded, because
- * consumers can read it from remote storage.
+ * Looks for a copy of the missing offset range in remote storage. A segment that is missing completely is not
+ * downloaded, because consumers can read that segment from remote storage.
  */
 async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy> {
   const { log, tier } = partition;
@@ -86,7 +86,7 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy
     if (held.kind === "gap") return noRecords(held.to, STORE);
     if (held.kind === "placeholder") return { kind: "lost", to: held.to };
   } catch (error) {
-    // Ignores errors of remote storage. The partition's tier reports a damaged object itself, and the next repair
+    // Ignores errors of remote storage. The remote storage code already reports a damaged object, and the next repair
     // attempt reads the object again.
     if (!(error instanceof StoreError)) throw error;
   }

@@ -1,9 +1,12 @@
 /**
- * Repairs replicas whose log is damaged, offline or short (missing its last records). Such a replica is reported to the
- * controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858). The controller then removes the replica
- * from the ISR and elects another leader. The exception is the last in-sync replica, which stays in the ISR and serves
- * the records that it has. In both cases, the missing records are copied from the other replicas. Kafka leaves this
- * repair to the operator.
+ * Repairs replicas whose log is damaged, offline, or missing its last records. Kafka leaves this repair to the
+ * operator.
+ *
+ * Such a replica is reported to the controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858). The
+ * controller then removes the replica from the ISR and elects another leader. Only the last in-sync replica stays in
+ * the ISR, and serves the records that it still has.
+ *
+ * The missing records are copied from the other replicas.
  */
 
 import type { NodeId } from "../../core/ids.ts";
@@ -45,11 +48,12 @@ const FIRST_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 2_000;
 /** The interval of attempts to open an offline log. */
 const REOPEN_MS = 2_000;
-/** If the directory of an open log is missing for this long, the log starts again from scratch. */
+/** How long to wait for a log's missing directory to reappear. After this time, the log is recreated empty. */
 const ABSENT_MS = 60_000;
 /**
- * How many repairs and how many log end checks may run at once. A repair reads and writes whole segments, while an end
- * check usually needs only one small request.
+ * The maximum numbers of concurrent repairs and of concurrent end checks. In an end check, a new leader compares its
+ * log end with the other replicas, which usually takes one small request. A repair costs more, because it reads and
+ * writes whole segments.
  */
 const REPAIRS_AT_ONCE = 2;
 const END_CHECKS_AT_ONCE = 64;
@@ -83,8 +87,8 @@ export class DamagedReplicas {
     if (!this.#cares.has(partition)) return false;
     const { state, localId, log } = partition;
     const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
-    // A log that lacks only its last records needs no repair. The replica is reported as lost only so that it leaves
-    // the ISR. It rejoins the ISR once it has caught up.
+    // A log that lacks only its last records needs no repair, because normal replication restores them. The replica is
+    // reported as lost only to remove it from the ISR. It rejoins the ISR once it has caught up.
     if (!log.integrity.needsRepair && !this.#parts.logs.mayReopen(log)) {
       return log.isShort && isHeld && state.isr.includes(localId);
     }
@@ -92,8 +96,8 @@ export class DamagedReplicas {
   }
 
   /**
-   * Returns whether a follower may fetch. A damaged follower outside the ISR must wait until the metadata marks it as
-   * lost; otherwise it could catch up and join the ISR.
+   * Returns whether a follower may fetch. A damaged follower outside the ISR may fetch only after the metadata marks it
+   * as lost. Otherwise it could catch up and join the ISR while its log is still damaged.
    */
   mayFollow({ log, state, localId, isPaused }: Partition): boolean {
     if (isPaused) return false;
@@ -222,7 +226,7 @@ function leaveToStore(log: PartitionLog): void {
   if (last !== undefined && !log.isBusy) log.giveUpCopied?.(Math.min(log.copiedTo, log.endOf(last)));
 }
 
-/** Called when a log has reached its expected end again. */
+/** Called when a log that had lost its last records has grown back to its previous end offset. */
 function endShortage({ integrity, context, name }: PartitionLog): void {
   integrity.expectedEnd = 0;
   if (integrity.isLossAccepted || integrity.needsRepair) return;

@@ -20,10 +20,11 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
- * Asks every live replica for its log end, and copies the records that the local log lacks. If the local log is known
- * to have lost its last records, the check completes only when all replicas have responded or an operator has accepted
- * the loss. If no replica has some of the offsets, they are then marked for repair, so that new records do not reuse
- * them. Throws DiskError.
+ * Asks every live replica for its log end offset, and copies the records that the local log lacks. Throws DiskError.
+ *
+ * If the local log is known to have lost its last records, the check completes only after all replicas have responded,
+ * or after an operator has accepted the loss. Offsets that no replica has are then marked for repair, so that new
+ * records do not reuse those offsets.
  */
 export async function checkEnd(others: Others, partition: Partition): Promise<void> {
   const ids = others.of(partition);
@@ -64,14 +65,15 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
   // Never replaces records that this leader has committed, because clients may have seen them.
   if (partition.repeatsEndCheck && common < partition.log.highWatermark) return null;
-  // If the other replica has a later epoch, its records replace ours from the point of divergence. That epoch's leader
-  // had all committed records, so our diverging records were never committed.
+  // If the other replica has a later leader epoch, its records replace the local records from the point of divergence.
+  // This is safe: the leader of the later epoch had all committed records, so the diverging local records were never
+  // committed.
   return otherEpoch > ownEpoch && common > 0 ? common : null;
 }
 
 /**
- * For a log whose records have all been deleted, returns the leader epoch that the log had at the deletion. Returns -1
- * for any other log, or if the epoch is unknown.
+ * If all records of the log have been deleted, returns the log's last leader epoch before the deletion. Returns -1 in
+ * all other cases, or if the epoch is unknown.
  */
 function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
   const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
@@ -111,8 +113,9 @@ async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: num
   const { batches, missingTo } = answer;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
   const logStartOffset = Math.max(answer.logStartOffset, log.logStartOffset);
-  // Restarts the local log at the other replica's first batch, because that replica has deleted all our offsets (by
-  // retention or DeleteRecords). The batch may begin before that replica's log start offset.
+  // The other replica has deleted every offset that the local log holds (by retention or DeleteRecords). So the local
+  // log is emptied, and starts again at the other replica's first batch. That batch may begin before the log start
+  // offset.
   if (logStartOffset >= log.logEndOffset && Math.min(baseOffset, offset) !== log.logEndOffset) {
     const start = Math.min(baseOffset, offset);
     await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));

@@ -1,6 +1,6 @@
 /**
- * Queries the other replicas of a partition for their data at an offset, and compares their history with the local
- * history.
+ * Fetches records from the other replicas of a partition for a repair, and compares their leader epochs with those of
+ * the local log.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -59,7 +59,7 @@ export class OtherReplicas {
     this.#parts = parts;
   }
 
-  /** The other replicas, the most trusted first: the leader, then those in sync. */
+  /** Returns the other replicas, ordered by trust: first the leader, then the in-sync replicas, then the rest. */
   of({ state: { leader, isr, replicas }, localId }: Partition): NodeId[] {
     return [...new Set([leader, ...isr, ...replicas])].filter((id) =>
       id !== localId && replicas.includes(id)
@@ -129,8 +129,8 @@ export function lastEpochOf({ epochs, logEndOffset }: History): number {
 }
 
 /**
- * Returns the offset up to which two logs are identical, or 0 if they share no record. If both logs got a record from
- * the same leader, they are identical up to and including that record (KIP-101).
+ * Returns the offset up to which two logs are identical, or 0 if they share no record. If both logs have a record with
+ * the same offset and leader epoch, they are identical up to and including that record (KIP-101).
  */
 export function commonEnd(one: History, other: History): number {
   const spans = ({ epochs, logEndOffset }: History) =>

@@ -1,7 +1,7 @@
 /**
- * Handles the Fetch of a damaged replica (`isRepair`). Any replica serves it, in any role and up to its log end offset.
- * The response includes the replica's leader epochs, so that the sender can verify that the batches belong to its own
- * history.
+ * Handles a Fetch request (`isRepair`) with which a damaged replica asks for its missing records. Leaders and followers
+ * both serve this request, up to their log end offset. The response includes the leader epochs of the local log. The
+ * sender uses them to verify that the two logs have not diverged.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -7,7 +7,10 @@ interface Waiter {
   settle(reached: boolean): void;
 }
 
-/** The waiters of one partition, in offset order, because appends and deletions happen in that order. */
+/**
+ * The requests that wait for an offset of one partition. The queue is sorted by offset, because appends and deletions
+ * happen in offset order.
+ */
 export class OffsetWaiters {
   readonly #waiters = new Deque<Waiter>();
 

@@ -1,10 +1,10 @@
 /**
  * One partition with a replica on this broker: its log, leader, in-sync replicas and high watermark. Consumers may read
  * up to the high watermark, and acks=all waits for it. A leader with followers has a {@link LeaderState}. A follower
- * gets its records from a fetcher, which also truncates its log where it diverges from the leader's.
+ * gets its records from a fetcher, which also truncates the follower's log where it diverges from the leader's log.
  *
- * An elected broker does not act as leader in two cases: while its log is being truncated, and until the "end check"
- * has shown that no other replica has records beyond its log end.
+ * A newly elected broker starts to act as leader only after any running truncation has finished, and after its "end
+ * check". The end check confirms that no other replica has records beyond the local log end.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -30,9 +30,11 @@ import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/le
 
 const SINGLE_REPLICA = 1;
 /**
- * If a follower is ahead of the leader, the leader repeats its end check. This is how long it then waits for that
- * follower's response. The follower may never respond. A starting broker fetches before it serves requests, and Kafka
- * and older Sluice releases do not serve repair fetches.
+ * How long the leader waits for a follower's response when it compares their log ends. The leader starts this
+ * comparison when the follower has records beyond the leader's log end.
+ *
+ * The timeout is needed because the follower may never respond. A starting broker fetches before it serves requests.
+ * Also, Kafka and older Sluice releases do not support the request.
  */
 const AHEAD_TIMEOUT_MS = 10_000;
 const NOBODY: readonly NodeId[] = [];
@@ -63,13 +65,13 @@ export class Partition {
   #isPaused = false;
   #isEndCheckDue = false;
   /**
-   * The replicas that this broker has covered in an end check since it was elected. A replica counts even if the
-   * comparison was only attempted.
+   * The replicas whose log end this broker has compared, or tried to compare, with its own log end since it was
+   * elected.
    */
   #comparedWith: readonly NodeId[] = NOBODY;
   /**
-   * The most recent follower that had records beyond this leader's log end. Also holds the deadline by which that
-   * follower must respond to the end check.
+   * The last follower that was found to have records beyond this leader's log end. The leader asks that follower for
+   * the records, and waits for the response until `untilMs`.
    */
   #ahead: { readonly id: NodeId; readonly untilMs: number } | null = null;
   #closed = false;
@@ -103,7 +105,7 @@ export class Partition {
    */
   useLog(copy: PartitionLog): void {
     this.#log = copy;
-    // Requests that waited for a flush of the old log now wait for a flush of the copy.
+    // Flushes the new log object, because requests may still be waiting for a flush of the old one.
     if (this.acksNeedFlush && this.#isLeader) void this.flushed(copy.logEndOffset);
   }
 
@@ -182,8 +184,8 @@ export class Partition {
   }
 
   /**
-   * Whether this broker is repeating its end check. This happens when a follower turns out to be ahead after the broker
-   * has started to lead.
+   * Whether this leader is comparing its log end with the other replicas a second time. It does so when a follower
+   * turns out to have records that the leader lacks.
    */
   get repeatsEndCheck(): boolean {
     return this.#ahead !== null;
@@ -277,8 +279,8 @@ export class Partition {
     this.#leading?.onAppend(this.log.logEndOffset);
     const result = this.log.append(records, options);
     if (result.error !== null || result.duplicate) return result;
-    // Marks the log end as final. After this leader has appended, no other replica can have records that continue this
-    // log.
+    // Marks the local log as complete. Once this leader has appended a record, it must no longer copy missing records
+    // from other replicas to the end of its log.
     this.#log.integrity.isEndProven = true;
     this.fetches.onAppended(records.length);
     if (!this.log.mustFlushForAck) this.#advance();
@@ -300,7 +302,7 @@ export class Partition {
   async flushed(endOffset: number): Promise<boolean> {
     const { log } = this;
     const durable = await log.flushedTo(endOffset);
-    // The log has moved to another directory meanwhile, so flush the copy there.
+    // If the log moved to another directory during the flush, flushes the log in the new directory.
     if (!durable && log !== this.log) return await this.flushed(endOffset);
     if (durable && this.isLeader) this.#advance();
     return durable;
@@ -346,7 +348,7 @@ export class Partition {
 
   /**
    * Checks whether a follower has fallen behind or may be in sync again. Call it periodically, and when brokers start
-   * or stop. Fetches alone are not enough, because an idle follower does not repeat its offsets.
+   * or stop. Checking only on fetches is not enough, because incremental fetches omit idle partitions.
    */
   checkIsr(): void {
     const leading = this.#leading;
@@ -363,8 +365,8 @@ export class Partition {
    * in progress.
    */
   proposeIsr(brokerEpoch: number): IsrProposal | null {
-    // A leader with an offline log does not change the ISR. Its followers cannot fetch, but one of them should become
-    // the leader.
+    // A leader with an offline log does not change the ISR. Its followers cannot fetch and so appear to lag. They must
+    // stay in the ISR, so that one of them can become the leader.
     if (!this.#isLeader || this.log.offline !== null) return null;
     const { leaderEpoch, partitionEpoch } = this.#state;
     const members = this.#leading === null
@@ -483,8 +485,9 @@ export class Partition {
   }
 
   /**
-   * Handles a follower that has records beyond this leader's log end. If the leader may have lost those records, it
-   * repeats the end check and this method returns true. The follower must then not truncate its log yet.
+   * Handles a follower that has records beyond this leader's log end. Returns true if the leader may have lost those
+   * records. In that case the leader compares its log with the other replicas again, and the follower must not truncate
+   * its log yet.
    */
   onFollowerAhead(id: NodeId): boolean {
     if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
@@ -507,8 +510,8 @@ export class Partition {
     this.#alone = state.replicas.length === SINGLE_REPLICA;
     if (this.#isElected && before?.leader !== state.leader) {
       this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      // After an unclean election, no end check is needed, so all replicas are marked as compared. Such an election
-      // deliberately gives up the records of the replicas that are down.
+      // An unclean election deliberately gives up the records of the replicas that are down. So all replicas are marked
+      // as already compared. If one of them returns with more records, the leader does not copy those records.
       const isGivenUp = state.leaderRecoveryState !== 0 &&
         before?.lastKnownElr.includes(state.leader) === false;
       this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
@@ -516,7 +519,8 @@ export class Partition {
     this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
     const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
     if (!this.#isLeader) {
-      // An elected leader keeps its `LeaderState` while it is paused, because it must remember its pending ISR request.
+      // An elected broker keeps its `LeaderState` while it temporarily cannot lead, because that state holds the
+      // pending ISR request.
       if (this.#isElected) this.#leading?.update(state, at);
       else this.#leading = null;
       if (!wasLeader) return;
@@ -533,8 +537,8 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // Flushes the records that this replica appended as a follower. With `flush.messages=1`, they can be committed only
-    // after a flush. Without this call, that flush might never start.
+    // Flushes the records that this new leader appended while it was a follower. With `flush.messages=1`, records can
+    // be committed only after a flush, and nothing else may start that flush.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 

@@ -34,8 +34,8 @@ export interface PartitionContext extends LeaderContext {
   /** Called when the leader wants to change the ISR. {@link Partition.proposeIsr} returns the new ISR. */
   readonly onIsrWish: (partition: Partition) => void;
   /**
-   * Called when the partition starts or suspends its role as leader or follower, and the cause is not a metadata
-   * change.
+   * Called when the partition starts or suspends its work as leader or follower without a metadata change, for example
+   * around a log repair.
    */
   readonly onLateRole: (partition: Partition) => void;
   /** Called when the partition's log is damaged or has gone offline. */

@@ -48,9 +48,14 @@ export interface ReplicaEvents {
   readonly onIsrWish: (partition: Partition) => void;
   /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
-  /** Called when a partition gets its leader or follower role late, that is, after the metadata change was applied. */
+  /**
+   * Called when a partition starts or suspends its work as leader or follower without a metadata change, for example
+   * around a log repair.
+   */
   readonly onLateRole: (partition: Partition) => void;
-  /** Called when a partition is opened late, because its log could not be opened earlier. */
+  /**
+   * Called when a partition is opened after a delay, because its log could not be opened when the metadata was applied.
+   */
   readonly onLate: (partition: Partition) => void;
   /** Called when a partition is removed from this broker. */
   readonly onGone: (partition: Partition) => void;
@@ -74,7 +79,10 @@ interface HostedTopic {
   readonly unopened: Map<number, Unopened>;
 }
 
-/** A partition of this broker whose log is not checked yet, or could not be opened. */
+/**
+ * A partition of this broker whose log is not open. Either the log still awaits its check at startup, or opening it
+ * failed.
+ */
 interface Unopened {
   /** The partition's leader, replicas and ISR from the metadata. */
   readonly state: PartitionImage;
@@ -100,7 +108,10 @@ export class ReplicaManager {
   /** When each follower last fetched. */
   readonly #heardMs = new Map<NodeId, number>();
   #openAgain: Timer | null = null;
-  /** True once the initial metadata is applied. From then on, a log that belongs to no partition counts as stray. */
+  /**
+   * True once the initial metadata is applied. From then on, a log that the metadata does not assign to this broker is
+   * treated as a stray log.
+   */
   #knowsStrays = false;
   readonly events: ReplicaEvents;
 
@@ -201,7 +212,10 @@ export class ReplicaManager {
     return this.#whyNotHere(this.#byId.get(topicId), index);
   }
 
-  /** Whether this broker will lead a partition once its log is checked. If so, this call also prioritizes the check. */
+  /**
+   * Returns true if this broker is the partition's elected leader, but the log still awaits its check at startup. In
+   * that case, this call also gives the check priority.
+   */
   isAwaited(topic: string, index: number): boolean {
     const unopened = this.#byName.get(topic)?.unopened.get(index);
     return unopened?.state.leader === this.#parts.nodeId &&
@@ -275,8 +289,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Returns whether a replica may be in the ISR. The result is false if the replica's broker is fenced, is stopping or
-   * has restarted since the fetch. It is also false if the replica's log directory is full or offline.
+   * Returns whether a replica may be in the ISR. The result is false if the replica's broker is fenced, is stopping, or
+   * has restarted since the replica's last fetch. It is also false if the replica's log directory is full or offline.
    */
   #isEligible(id: NodeId, brokerEpoch: number, directory: Uuid): boolean {
     const broker = this.#parts.metadata.image.brokers.get(id);

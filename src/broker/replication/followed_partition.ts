@@ -100,9 +100,9 @@ export class FollowedPartition {
   }
 
   /**
-   * Handles a response whose records are skipped. The leader's high watermark and log start offset are still applied,
-   * because the fetch session would not send them again. Returns whether the follower must report a new log start
-   * offset to the leader.
+   * Handles a response whose records are not appended. The leader's high watermark and log start offset are still
+   * applied, because an incremental fetch session sends each value only once. Returns true if the local log start
+   * offset has advanced, so that the follower must report it to the leader.
    */
   takeProgress(data: FetchedData): boolean {
     const isTrue = this.isActive && this.isReady && this.#isMatched && data.errorCode === ErrorCode.NONE;
@@ -119,8 +119,9 @@ export class FollowedPartition {
   }
 
   /**
-   * Returns the base offset of the first fetched batch if that batch spans the local log end. This applies only after
-   * the leader has deleted all the offsets that the local log holds (DeleteRecords). Returns -1 in all other cases.
+   * Detects a fetched batch that starts before the local log end offset and continues past it. This can happen after
+   * the leader has deleted (DeleteRecords) every offset that the local log holds. Returns the base offset of the first
+   * fetched batch in that case, and -1 otherwise.
    */
   startOfSplitBatch({ records, logStartOffset }: FetchedData): number {
     const { log } = this.partition;
@@ -134,8 +135,8 @@ export class FollowedPartition {
   }
 
   /**
-   * Replaces the local log with the fetched records, whose first batch begins at `offset`. The records cannot be
-   * fetched again from `offset`: it is below the leader's log start offset, so the fetch would fail as out of range.
+   * Replaces the local log with the fetched records, whose first batch begins at `offset`. The records in `data` must
+   * be used, because a new fetch from `offset` would fail: `offset` is below the leader's log start offset.
    */
   async startWith(offset: number, data: FetchedData): Promise<Taken> {
     const { log } = this.partition;

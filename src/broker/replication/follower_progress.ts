@@ -33,9 +33,9 @@ export class FollowerProgress {
   }
 
   /**
-   * Updates the follower's progress from a fetch. The follower may have reached the log end offset that the leader had
-   * at the previous fetch. If so, it counts as caught up at the time of the previous fetch. Without this rule, a
-   * follower of a busy partition would never appear caught up (KAFKA-1546).
+   * Updates the follower's progress from a fetch. On a busy partition, a follower may never reach the leader's current
+   * log end offset (KAFKA-1546). So this method also compares with the log end offset at the previous fetch. If the
+   * follower has reached that offset, it counts as caught up at the time of the previous fetch.
    */
   onFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): void {
     const { fetchOffset } = fetch;
@@ -55,8 +55,7 @@ export class FollowerProgress {
    * of its last fetch.
    */
   onAppend(leaderEndOffset: number, heardMs: number): void {
-    // Ignores a follower that has not fetched since it left the ISR. Its earlier progress does not show when it will
-    // catch up.
+    // Ignores a follower that has not fetched since it left the ISR, because its recorded progress is out of date.
     if (this.#fetchMs === -Infinity) return;
     if (this.endOffset === leaderEndOffset && heardMs > this.caughtUpMs) this.caughtUpMs = heardMs;
   }

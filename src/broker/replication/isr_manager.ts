@@ -201,8 +201,9 @@ export class IsrManager {
       case ErrorCode.FENCED_LEADER_EPOCH:
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
-        // The controller has a newer partition state. The proposal stays pending until that state arrives in the
-        // metadata. Until then, a replica counts as in sync if it is in the old ISR or in the proposed ISR.
+        // The controller has a newer partition state than this broker. The proposed ISR stays pending until the newer
+        // state arrives in the metadata. Meanwhile, the members of both the old ISR and the proposed ISR count as in
+        // sync.
         this.#parts.logger.info(
           "the state of the partition changed while its ISR change was in progress",
           fields,
@@ -225,10 +226,10 @@ export class IsrManager {
       before: state.isr.join(","),
     });
     this.#changed.push(`${partition.topic}-${partition.index}`);
-    // Does not apply a smaller ISR until it arrives in the metadata log. The log may contain an increase of
-    // min.insync.replicas before the ISR change, and that increase must be applied first. With the outdated minimum,
-    // the last in-sync replica could commit records that an eligible leader replica (KIP-966) lacks. Kafka has this
-    // flaw.
+    // If the ISR has shrunk, waits for the change to arrive through the metadata log instead of applying it now. The
+    // metadata log may hold an earlier increase of min.insync.replicas, which must be applied first. With the old
+    // minimum, the last in-sync replica could commit records that an eligible leader replica (KIP-966) lacks. Kafka has
+    // this bug.
     if (!state.isr.every((id) => isr.includes(id))) return;
     partition.update({
       ...state,

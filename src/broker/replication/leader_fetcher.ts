@@ -1,7 +1,9 @@
 /**
- * Fetches the partitions that one other broker leads, using one connection and one incremental fetch session. The next
- * request is sent as soon as the records are appended, because that request also confirms the records to the leader. A
- * partition may be added while a request is waiting at the leader. A second request is then sent at once, so that the
+ * Fetches all partitions whose leader is one particular broker, using one connection and one incremental fetch session.
+ * The next request is sent as soon as the records are appended, because its fetch offsets acknowledge the records to
+ * the leader.
+ *
+ * A partition may be added while a request is waiting at the leader. A second request is then sent at once, so that the
  * new partition is not delayed.
  */
 
@@ -46,7 +48,8 @@ export interface FetcherSettings {
 }
 
 /**
- * The maximum number of Fetch requests in flight: one that waits at the leader, and a second one that ends this wait.
+ * The maximum number of Fetch requests in flight. The first request may be waiting at the leader for records. A second
+ * request makes the leader answer the first one at once.
  */
 const MAX_IN_FLIGHT = 2;
 /** How long to wait for a log that is still being truncated. */
@@ -117,7 +120,10 @@ export class LeaderFetcher {
     if (known?.partition === partition) this.#remove(known);
   }
 
-  /** Reports this replica's offsets again, although no records have arrived. */
+  /**
+   * Includes the partition in the next fetch request even without new records, so that the leader learns this replica's
+   * current offsets.
+   */
   tell(partition: Partition): void {
     const known = this.#find(partition.topicId, partition.index);
     if (known?.partition !== partition || !known.isReady) return;

@@ -74,11 +74,13 @@ export class LeaderState {
   }
 
   /**
-   * Applies a partition state from the controller. A new leader epoch resets the progress of all followers, because
-   * they may have truncated their logs in an epoch that this leader missed.
+   * Applies a partition state from the controller.
    *
-   * The same state may arrive twice: in the controller's response and then in the metadata. The second copy does not
-   * clear a newer ISR request.
+   * A new leader epoch resets the progress of all followers. This broker may have missed an epoch, in which the
+   * followers truncated their logs.
+   *
+   * The same state may arrive twice: in the controller's response and then in the metadata. If a new ISR request was
+   * made in between, that request stays pending.
    */
   update(state: PartitionImage, options: { readonly endOffset: number; readonly nowMs: number }): void {
     if (state.leaderEpoch !== this.#state.leaderEpoch) {
@@ -172,8 +174,9 @@ export class LeaderState {
   }
 
   /**
-   * Computes the ISR to request from the controller, and stores it as the pending proposal. Returns null if the ISR is
-   * unchanged. However, a leader that must still report its recovery proposes even an unchanged ISR (KIP-704).
+   * Computes the ISR to request from the controller, and stores it as the pending proposal. Returns null if no request
+   * is needed. A request is needed if the ISR has changed, or if the leader must report its recovery from an unclean
+   * election (KIP-704).
    */
   propose(at: LeaderPoint, brokerEpoch: number): readonly IsrMember[] | null {
     if (this.#proposed !== null) return null;
@@ -198,10 +201,12 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether a follower may join the ISR. The follower must have all committed records, and it must be caught
-   * up. Having the committed records is not enough, because commits stop while the ISR is smaller than
-   * min.insync.replicas (KIP-966). A slow follower would then have all committed records, and would join and leave the
-   * ISR in a loop.
+   * Returns whether a follower may join the ISR. The follower must have all committed records, and it must also be
+   * caught up with the leader's log end.
+   *
+   * The second condition matters while the ISR is smaller than min.insync.replicas, because the high watermark then
+   * stops (KIP-966). Even a slow follower reaches a stopped high watermark. That follower would join and leave the ISR
+   * in a loop.
    */
   #mayJoin(follower: FollowerProgress, { highWatermark, endOffset, nowMs }: LeaderPoint): boolean {
     return follower.endOffset >= Math.max(highWatermark, this.epochStartOffset) &&
@@ -214,8 +219,8 @@ export class LeaderState {
   }
 
   /**
-   * Whether a follower is about to join the ISR. The high watermark waits for such a follower, because the follower
-   * might otherwise never reach it.
+   * Whether a follower is about to join the ISR. The high watermark waits for such a follower. Otherwise the high
+   * watermark could keep moving ahead, and the follower could never join.
    */
   #isJoining(follower: FollowerProgress, leaderEndOffset: number, nowMs: number): boolean {
     return follower.isCaughtUp(leaderEndOffset, nowMs, this.#context.maxLagMs) &&

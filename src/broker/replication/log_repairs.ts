@@ -33,7 +33,9 @@ export interface LogRepairsParts {
 /** The back-off after the first failure; it doubles with each further failure, up to the configured back-off. */
 const FIRST_BACKOFF_MS = 10;
 
-/** If the fetched records fail to continue the log this many times in a row, the mismatch counts as permanent. */
+/**
+ * If the fetched records do not start at the local log end this many times in a row, the mismatch counts as permanent.
+ */
 const MAX_MISPLACED_FETCHES = 3;
 
 /** The delay after a number of failures in a row. */
@@ -125,8 +127,8 @@ export class LogRepairs {
       if (followed.failures++ === 0) {
         logger.error("cannot append the records fetched from the leader", fields);
       }
-      // Truncates the log if the leader reports no divergence, but its batches repeatedly do not start at the local log
-      // end.
+      // Truncates the log if the fetched batches repeatedly fail to start at the local log end, although the leader
+      // reports no divergence.
       if (followed.isMisplaced && followed.failures >= MAX_MISPLACED_FETCHES) {
         return this.#realign(followed, data);
       }
@@ -140,7 +142,8 @@ export class LogRepairs {
   }
 
   /**
-   * Truncates the log to the start of the leader's batch, because the offsets of the last local batches are corrupt.
+   * Truncates the local log to the base offset of the first fetched batch. The local log ends in the middle of that
+   * batch, which means that the last local batches have corrupt offsets.
    */
   #realign(followed: FollowedPartition, { records }: FetchedData): void {
     const { logger, backoffMs, hold, resume } = this.#parts;
@@ -197,10 +200,11 @@ export class LogRepairs {
   }
 
   /**
-   * Truncates the log at `offset`. Returns false if a request to the leader failed, so the caller must retry.
+   * Truncates the log at `offset`. Returns false if a request to the leader failed; the caller must then retry.
    *
-   * If the leader has deleted all records that would remain, the log is emptied instead. Those records could not be
-   * verified any more. They could also reappear after a crash, because log start offsets are saved with a delay.
+   * If `offset` is at or below the leader's log start offset, the whole local log is emptied instead. The leader has
+   * deleted the records below `offset`, so the local copies can no longer be verified. If the copies were kept, they
+   * could also become visible again after a crash, because log start offsets are saved with a delay.
    */
   async #cutAt(followed: FollowedPartition, offset: number, leaderLogStartOffset: number): Promise<boolean> {
     const { partition } = followed;
@@ -216,8 +220,8 @@ export class LogRepairs {
   }
 
   /**
-   * Sends a request to the leader through `question`. Returns null if the request fails, or if the leader has changed
-   * in the meantime.
+   * Calls `question`, which sends a request to the leader. Returns the result, or null if the request fails or the
+   * leader has changed in the meantime.
    */
   async #ask<T>(
     followed: FollowedPartition,

@@ -26,7 +26,7 @@ export interface ReplicationParts
   readonly softwareVersion: string;
   /** Whether the disk of a partition has room for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
-  /** The login for the leaders; null when they need none. */
+  /** The credentials with which this broker logs in to partition leaders. Null if no authentication is required. */
   readonly login: ClientLogin | null;
 }
 

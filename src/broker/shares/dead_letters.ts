@@ -38,7 +38,7 @@ interface Letter {
   readonly record: RecordToAppend;
 }
 
-/** A reason why letters cannot be written. */
+/** An error that prevents writing to the dead-letter topic. */
 class LetterError extends Error {
   readonly isRetriable: boolean;
 
@@ -189,7 +189,7 @@ export class DeadLetterWriter {
     }
   }
 
-  /** Builds the dead letter for one record. The texts of the message header are the same as Kafka's. */
+  /** Builds the dead letter for one record. The header that explains the failure uses the same texts as Kafka. */
   #letter(
     { count, isRejected, reason }: DeadLetters,
     offset: number,

@@ -66,7 +66,10 @@ export class LedShare implements FetchWaiter {
   #error: RequestError | null = null;
   #stateEpoch = 0;
   #storedStartOffset = -1;
-  /** The configs that were in effect when the state was loaded. They determined which records have to wait. */
+  /**
+   * The group's configs for delayed delivery and key ordering, at the time when the state was loaded. The in-memory
+   * state depends on them, so it is rebuilt on the next load if they have changed.
+   */
   #loadedWith: Pick<ShareConfig, "delays" | "ordersKeys"> | null = null;
   /** Resolves when the write in flight has ended; null without one. */
   #writing: Promise<void> | null = null;
@@ -229,9 +232,10 @@ export class LedShare implements FetchWaiter {
       : await this.#reset(stored);
     this.#isReading = false;
     if (typeof startOffset !== "number") return this.close(startOffset);
-    // Keeps the in-memory state if the stored state is unchanged. Rebuilding it would mean finding the delayed records
-    // again, which takes time. It would also lose the back-offs and the units, which are not stored. Without units,
-    // each fetch would deliver only one of the scattered records that have often failed.
+    // Keeps the in-memory state if the stored state is unchanged. A rebuild would have to search for the delayed
+    // records again, which takes time. It would also lose two things that are not stored: the retry back-offs, and the
+    // grouping of records that are delivered together. Without that grouping, scattered records that have failed often
+    // would be delivered only one per fetch.
     const { config } = this;
     const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
       stored.stateBatches.length > 0 && this.#loadedWith?.delays === config.delays &&
@@ -246,8 +250,9 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Determines the start offset of a new group from `share.auto.offset.reset`, and stores it at once. Kafka stores it
-   * only with the first acknowledgement. So in Kafka, a new leader may choose a later offset and skip records.
+   * Determines the start offset of a new group from `share.auto.offset.reset`, and stores it at once. Kafka stores the
+   * offset only with the first acknowledgement. If Kafka's leader changes before then, the new leader may choose a
+   * later offset and skip records.
    */
   async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
     const { metadata, shares: { leaders, states } } = this.#parts.broker;
@@ -327,8 +332,8 @@ export class LedShare implements FetchWaiter {
   }
 
   /**
-   * Lets the waiting fetches try to acquire records, one fetch at a time, until no records are left. This prevents a
-   * single new record from waking a hundred fetches.
+   * Lets the waiting fetches try to acquire records, one fetch at a time, and stops when no records are left. If all
+   * fetches were woken at once, a single new record could wake hundreds of them.
    */
   async #serveWaiters(): Promise<void> {
     this.#wake = "again";

@@ -155,8 +155,8 @@ export class ShareFetch implements ShareWaiter {
         readCommitted,
       });
       for (const { view } of batches) missing -= view.sizeBytes;
-      // The data also counts as sufficient if the read stopped before the end of the readable records. A read stops
-      // early at its size limit, at the end of a segment, or at an error.
+      // Also returns true if the read stopped before the last readable record, so that the fetch does not wait while
+      // more data is available. A read stops early at its size limit, at the end of a segment, or at an error.
       if (missing <= 0 || (batches.at(-1)?.lastOffset ?? offset - 1) + 1 < end) return true;
     }
     return false;
@@ -178,7 +178,8 @@ export class ShareFetch implements ShareWaiter {
     });
     if (this.#isDone || state === null || share.stateToFetch !== state) return false;
     if (batches.length === 0) {
-      // OFFSET_OUT_OF_RANGE is not treated as an error, because the next round uses the new log start offset.
+      // OFFSET_OUT_OF_RANGE is not reported to the client. The log start offset has advanced, and the next read starts
+      // from the new log start offset.
       const isError = errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE;
       if (isError && fetched.byteLength === 0) fetched.error = { errorCode, errorMessage: null };
       return false;

@@ -18,7 +18,10 @@ import { NO_ERROR } from "./led_share.ts";
 import { partitionKey, type ShareSession } from "./sessions.ts";
 
 const MAX_MEMBER_ID_LENGTH = 36;
-/** The value of the current leader field in a response that has no leader error. */
+/**
+ * The default value of a response's `currentLeader` field. It is used when the client need not be redirected to another
+ * leader.
+ */
 const NO_LEADER = { leaderId: 0, leaderEpoch: 0 };
 
 export function failure(errorCode: number, errorMessage: string | null = null): RequestError {
@@ -97,8 +100,8 @@ export interface AcknowledgeResult extends Place {
 }
 
 /**
- * Applies the acknowledgements of a request, and resolves when they are stored. Returns a result for each listed
- * partition. If the request has no acknowledgements at all, only errors are returned.
+ * Applies the acknowledgements of a request, and resolves when they are stored. Returns a result for each partition in
+ * the request. If the request has no acknowledgements at all, returns only the partitions that have an error.
  */
 export async function acknowledge(
   broker: BrokerContext,

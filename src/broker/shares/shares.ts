@@ -26,7 +26,7 @@ class ShareCounters {
   /** The number of acknowledged records, indexed by acknowledgement type. */
   readonly acknowledged = [0, 0, 0, 0, 0];
   expiredLocks = 0;
-  /** The number of records that retention deleted before they were finished. */
+  /** The number of records that retention deleted before the share group had finished processing them. */
   deleted = 0;
   deadLetters = 0;
   deadLetterFailures = 0;

@@ -61,8 +61,8 @@ export class StateCoordinator {
     if (shard === undefined) return stateError(ErrorCode.NOT_COORDINATOR);
     const response = await shard.request({ ...operation, key });
     if (operation.type !== "initialize" || response.errorCode !== ErrorCode.NONE) return response;
-    // Flushes a newly initialized state before responding. After the response, the group coordinator records that the
-    // state exists. If a power failure then lost the state but kept that record, nothing would recreate the state.
+    // Flushes a newly initialized share state to disk before responding. After the response, the group coordinator
+    // marks the state as initialized, and never initializes it again. So a power failure must not lose the state.
     const { partition } = shard;
     return await partition.flushed(partition.log.logEndOffset)
       ? response

@@ -1,7 +1,9 @@
 /**
- * Controls a broker's access to remote storage. The store holds a marker that names the cluster. The broker uses the
- * store only while its own cluster is the allowed writer. For this check, a cluster is identified by its history of
- * controller terms.
+ * Controls a broker's access to remote storage. Remote storage holds a marker object that names the cluster. The broker
+ * uses remote storage only while its own cluster is the allowed writer.
+ *
+ * For this check, a cluster is identified by its list of terms. Each new active controller adds a term, so a restored
+ * copy of a cluster has a different list than the original.
  */
 
 import { isAlive } from "../../metadata/image.ts";
@@ -64,8 +66,8 @@ export class ClusterStore {
   }
 
   /**
-   * Whether this broker has a valid controller session and its metadata shows it as unfenced. If so, the metadata also
-   * contains the controller's current term, because the term is written before the record that unfences the broker.
+   * True if this broker has a valid controller session and is unfenced in its local metadata. The local metadata then
+   * also has the controller's current term, because the controller writes the term before it unfences the broker.
    */
   get isInTouch(): boolean {
     const { isInTouch, metadata, nodeId } = this.#parts;
@@ -119,8 +121,9 @@ export class ClusterStore {
   }
 
   /**
-   * Returns the reason why this node must not write the cluster's marker to remote storage yet, or null if it may. The
-   * node with the lowest id writes first; otherwise nodes that start together could each mark a different folder.
+   * Returns the reason why this node must not write the cluster's marker object to remote storage yet, or null if it
+   * may. The node with the lowest id writes the marker first. Otherwise, nodes that start together with different
+   * storage locations could each mark their own location as the cluster's storage.
    */
   #whyNotMark(): string | null {
     const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;

@@ -28,18 +28,21 @@ interface Followed {
 }
 
 /**
- * Follows the remote store on a read-only node. It also implements {@link StoreRights}: it adopts the history of the
- * cluster that writes to the store, and never allows objects to be removed.
+ * Copies another cluster's records from remote storage to a read-only node. As the node's {@link StoreRights}, it uses
+ * the controller terms of the writing cluster to decide which objects are valid, and never allows objects to be
+ * removed.
  */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
   readonly #parts: TieringServices & { readonly store: ObjectStore };
   /**
-   * Looks up a partition's version in the writer's list of changes. Null if the store was written by an earlier
-   * release, which keeps no such list.
+   * Returns a partition's version from the change lists that the writing cluster publishes. A new version means that
+   * the partition has changed. Null if the writer is an earlier release, which publishes no change lists.
    */
   #versionOf: VersionOf | null = null;
-  /** A counter that increases each time a cluster with a different history takes over the store. */
+  /**
+   * A counter that increases each time a different cluster, such as a restored copy, becomes the writer of the store.
+   */
   #writer = 0;
   #readMs = -Infinity;
   #reading: Promise<void> | null = null;
@@ -50,8 +53,8 @@ export class StoreFollower implements StoreRights {
   }
 
   /**
-   * Reloads the writing cluster's history and list of changes, at most once per task interval. All partitions share the
-   * result.
+   * Reloads the writing cluster's controller terms and its lists of changed partitions, at most once per
+   * `remote.log.manager.task.interval.ms`. All partitions share the result.
    */
   async confirm(): Promise<void> {
     const { platform, config } = this.#parts;
@@ -68,8 +71,8 @@ export class StoreFollower implements StoreRights {
   async #read(): Promise<void> {
     const { store, platform, metadata: { image: { clusterId } } } = this.#parts;
     const beganMs = platform.clock.monotonicMs();
-    // Reads the list of changes first and the history second, so that the history includes the controller term of every
-    // listed change.
+    // Reads the lists of changed partitions before the list of controller terms. In this order, the term of every
+    // listed change is known.
     const versionOf = await readChanges(store, clusterId);
     const history = await readHistory(store, clusterId);
     if (!history.continues(this.history)) this.#writer++;
@@ -96,8 +99,8 @@ export class StoreFollower implements StoreRights {
       await this.#restart(partition, tier);
     }
     await append(partition, tier, store);
-    // After a change, lists the segments again soon. The store's listing can lag, so a new object may still be missing
-    // from it when the change is announced.
+    // If the partition has changed, schedules another listing of its segments soon. Object store listings can lag, so
+    // the listing just made may have missed a new object.
     const dueMs = nowMs + (isSame || before === undefined ? TIER_TIMES.sweepMs : TIER_TIMES.listingMs);
     const { inForce } = tier;
     const lastId = inForce[indexOfOffset(inForce, partition.log.logEndOffset - 1)]?.segment.id;

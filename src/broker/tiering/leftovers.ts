@@ -16,7 +16,10 @@ import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
 
-/** The first search runs early, because a folder is removed only when a second search finds it again. */
+/**
+ * The delay before the first search for objects of deleted topics. It is short, because a folder is removed only after
+ * a second search finds it again.
+ */
 const FIRST_SEARCH_MS = 1_000;
 /** How often to check again whether this node may remove objects from remote storage. */
 const WAIT_MS = 1_000;
@@ -99,7 +102,10 @@ export class Leftovers {
     }
   }
 
-  /** Whether this broker is responsible for the search, and its metadata is certainly current. */
+  /**
+   * True if this broker is responsible for finding the objects of deleted topics, and its metadata is certainly
+   * current.
+   */
   get #isSearcher(): boolean {
     const { metadata, nodeId, isInTouch } = this.#parts;
     const alive = [...metadata.image.brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id);

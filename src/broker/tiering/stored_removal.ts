@@ -62,9 +62,9 @@ export class StoredRemoval {
   }
 
   /**
-   * Writes a marker that declares the stored records deleted, and resolves with the marker's key. The marker is needed
-   * because the topic may enable remote storage again before all objects are removed. The remaining objects must then
-   * not be repaired, and the removed objects must not count as missing.
+   * Writes a marker object that declares the stored records deleted, and resolves with the marker's key. The topic may
+   * enable remote storage again while only some objects are removed. Without the marker, the removed objects would then
+   * look like data loss, and a repair would start.
    */
   async #markStart(keys: readonly string[]): Promise<string[]> {
     const { store, rights, random } = this.#parts;

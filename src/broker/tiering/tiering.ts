@@ -67,13 +67,13 @@ export class Tiering {
   /** For each partition, the leader epoch in which this broker led it without remote storage. */
   readonly #plain = new WeakMap<Partition, number>();
   /**
-   * Partitions whose remote storage seems to be disabled. That is certain only after the config changes in the same
-   * metadata update have been applied.
+   * Partitions whose topic appears to have remote storage disabled. They are checked again after the config changes of
+   * the current metadata update are applied, because those changes may enable it.
    */
   readonly #maybePlain = new Set<Partition>();
   /**
-   * Maps each partition that this broker leads to the removal of its remote data. The removal may be running or
-   * finished.
+   * For each partition that this broker leads, the job that removes its data from remote storage. The job may be
+   * running or finished.
    */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
@@ -172,8 +172,8 @@ export class Tiering {
     this.#timer.cancel();
     for (const { tier, timer } of this.#tasks.values()) {
       timer?.cancel();
-      // Closes the tier but keeps it attached to the partition. If the partition had no tier, fetches that are waiting
-      // for the store would be told that their records are gone.
+      // Closes the partition's remote storage (`tier`), but leaves `partition.tier` set. If it were null, fetches that
+      // are waiting for remote records would be told that those records no longer exist.
       tier.close();
     }
     this.#context.memory.close();
@@ -281,8 +281,8 @@ export class Tiering {
 }
 
 /**
- * Whether a log is empty. A log is empty if it is new, or if it has lost all its records. In the second case it knows
- * only the end offset from its last checkpoint.
+ * Returns true if a log has no records: either the log is new, or it has lost all its records. A log that has lost its
+ * records may still have an end offset, which comes from its last checkpoint.
  */
 function hasNoRecords({ integrity, logStartOffset, logEndOffset }: Partition["log"]): boolean {
   const missing = integrity.unreadableFrom(logStartOffset);

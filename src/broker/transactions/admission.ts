@@ -10,12 +10,12 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 const MAX_ATTEMPTS = 5;
 
 /**
- * Calls the coordinator with `ask`. Resolves with the verification guard for the append, or with the coordinator's
- * error code. If a marker is written while the request is in flight, the response may refer to the previous
- * transaction. The request is then repeated.
+ * Asks the transaction coordinator, through `ask`, to verify a write. Resolves with the verification guard for the
+ * append, or with the coordinator's error code.
  *
- * `start` returns the partition's current guard, which changes after a marker. `start` returns null once the
- * transaction is open in the partition.
+ * If a transaction marker is written while the request is in flight, the response may refer to the previous
+ * transaction, so the request is repeated. `start` detects this case: it returns the partition's current guard, which
+ * changes after each marker. `start` returns null once the transaction is open in the partition.
  */
 export async function admission(
   first: VerificationGuard,

@@ -138,8 +138,8 @@ export class MarkerSender {
   }
 
   /**
-   * Logs that a partition rejected a marker as fenced. This should happen only to an outdated coordinator. If it
-   * happens to the current coordinator, the producer has to wait.
+   * Logs that a partition rejected a transaction marker as fenced. Normally only an outdated coordinator gets this
+   * error. If the current coordinator gets it, the transaction cannot complete, and the producer has to wait.
    */
   #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
     this.#parts.logger.warn("a partition rejected a transaction marker", {

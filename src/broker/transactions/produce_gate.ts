@@ -53,9 +53,9 @@ export function topicNameIn(
 }
 
 /**
- * Asks the coordinator to verify each partition in which the transaction is not known to be open. If this broker does
- * not lead a partition, the partition gets an error instead. Just skipping it would be unsafe, because this broker may
- * become its leader before the append.
+ * Asks the coordinator to verify each partition in which the transaction is not known to be open. A partition that this
+ * broker does not lead gets an error code. Skipping such a partition would be unsafe: this broker could become its
+ * leader before the append, and then append unverified records.
  */
 export function* admitTransaction(
   broker: BrokerContext,
@@ -127,8 +127,8 @@ function toProducer(errorCode: number, apiVersion: number): number {
       return apiVersion >= FIRST_ABORTABLE_VERSION ? errorCode : ErrorCode.INVALID_TXN_STATE;
     case ErrorCode.CONCURRENT_TRANSACTIONS:
       return apiVersion >= FIRST_ADDING_VERSION ? errorCode : ErrorCode.NOT_ENOUGH_REPLICAS;
-    // OPERATION_NOT_ATTEMPTED means that another partition in the same request failed, because the coordinator does not
-    // know its topic yet.
+    // Here OPERATION_NOT_ATTEMPTED is a temporary error. It means that the coordinator rejected another partition of
+    // the same request, whose topic the coordinator does not know yet.
     case ErrorCode.OPERATION_NOT_ATTEMPTED:
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:

@@ -88,8 +88,8 @@ export class TransactionCoordinator {
     const answer = await shard.request(request);
     const { producerIds } = this.#parts;
     if (answer.errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || !producerIds.isEmpty) return answer;
-    // The request needed a new producer id, but none was available. A shard cannot wait in the middle of a step, so
-    // more ids are fetched here and the request is retried.
+    // The request needed a new producer id, but none was available. The shard is synchronous and cannot wait for the
+    // controller. So this method fetches more ids and then retries the request.
     await producerIds.refill();
     return await shard.request(request);
   }
