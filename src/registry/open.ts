@@ -24,7 +24,8 @@ export interface RegistryPlace {
 export function openRegistry(
   { newClient, platform, logger, config, replicaPlaces }: RegistryPlace,
 ): Registry {
-  // Uses separate clients: a write waits for replicas and would block the reads on its connection.
+  // Uses separate clients for reads and writes. A write waits for replicas, and would block reads on a shared
+  // connection.
   const [reading, writing] = [lazily(newClient), lazily(newClient)];
   const topic = new SchemasTopic({
     loop: platform,

@@ -43,8 +43,8 @@ export class ParsedSchemas {
   }
 
   /**
-   * Prepares a schema from a request. `deleted` says whether it may refer to soft-deleted versions; a new schema must
-   * not.
+   * Prepares a schema from a request for parsing. `deleted` says whether the schema may refer to soft-deleted versions.
+   * A newly registered schema must not refer to them.
    */
   of(
     { subject, schemaType: type, schema: text, references }: SchemaText,
@@ -94,9 +94,7 @@ class References {
     this.#deleted = deleted;
   }
 
-  /**
-   * Returns the referenced schemas by name. Each comes before the schemas that refer to it. Throws {@link SchemaError}.
-   */
+  /** Returns the texts of the referenced schemas, by name and in dependency order. Throws {@link SchemaError}. */
   textsOf(context: string, references: readonly SchemaReference[]): ReadonlyMap<string, string> {
     for (const reference of references) {
       if (!this.#texts.has(reference.name)) this.#add(context, reference);

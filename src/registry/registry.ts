@@ -55,11 +55,13 @@ export interface RegistryParts {
 
 /** The time limit for a change, including all retries, in milliseconds. */
 const CHANGE_TIMEOUT_MS = 30_000;
-/** The back-off between write attempts, which fail when nodes fence each other. */
+/**
+ * The back-off between write attempts. An attempt fails if another node writes at the same time and fences this node.
+ */
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
 /**
- * After being fenced, a node waits for an extra random time, so that the other node can finish its attempt. The maximum
- * wait is this factor times the duration of the failed attempt.
+ * After being fenced, a node waits for an extra random time, so that the other node can finish its write. The maximum
+ * extra wait is the duration of the failed attempt, multiplied by this factor.
  */
 const TURNS_TO_WAIT = 4;
 
@@ -119,8 +121,8 @@ export class Registry {
 
   /** Applies a change exactly once, after all earlier changes by other nodes. Throws {@link RegistryError}. */
   async change<T>(decide: Decide<T>): Promise<T> {
-    // First evaluates the change without taking the transactional id. Most clients register a schema that already
-    // exists, so nothing needs to be written.
+    // First evaluates the change without fencing the other nodes. Most clients register a schema that already exists,
+    // and then nothing needs to be written.
     const { records, result } = await decide(await this.newest());
     if (records.length === 0) return result;
     const changing = this.#changes.then(() => this.#change(decide));

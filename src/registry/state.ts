@@ -175,8 +175,8 @@ export class RegistryState {
   }
 
   /**
-   * A record with the highest id of each context. Without it, used ids would be forgotten, because compaction removes
-   * deleted and replaced schemas.
+   * A registry record that stores the highest schema id of each context. Without this record, ids could be reused,
+   * because compaction removes the records of deleted and replaced schemas.
    */
   get usedIds(): RegistryRecord {
     const maxIds = Object.fromEntries([...this.#contexts].map(([name, { maxId }]) => [name, maxId]));
@@ -215,8 +215,8 @@ export class RegistryState {
   }
 
   /**
-   * Returns the effective settings of a subject. The first settings found apply, in this order: the subject's, its
-   * context's, the global ones. The compatibility level is looked up separately, in the same order.
+   * Returns the effective settings of a subject: its own settings, or else those of its context, or else the global
+   * settings. They are not merged, except that a missing compatibility level is inherited in the same order.
    */
   configFor(subject: string): RegistryConfig | null {
     const [config, ...wider] = inScope(this.#configs, subject);
@@ -295,8 +295,8 @@ export class RegistryState {
     const same = byId.get(schema.id)!.filter((one) => one !== schema);
     if (same.length > 0) byId.set(schema.id, same);
     else byId.delete(schema.id);
-    // Forgets the id of a removed schema if the schema has references. The referenced schemas can now be replaced. The
-    // same text would then describe a different schema, which needs a new id.
+    // If the removed schema has references, forgets which id its text had. The referenced schemas can now be replaced,
+    // so the same text could later describe a different schema, which needs a new id.
     if (same.length === 0 && schema.references.length > 0 && idOf.get(contentKey(schema)) === schema.id) {
       idOf.delete(contentKey(schema));
     }

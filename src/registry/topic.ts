@@ -1,10 +1,11 @@
 /**
  * Reads and writes the topic `_schemas`, which has one partition. Each request that needs the latest state reads that
- * partition to its end. Writes use transactions.
+ * partition to its end.
  *
- * All nodes share one transactional id. A node that initializes the id fences the previous owner and aborts that
- * owner's open transaction (KIP-98). The node then reads all records and decides what to write. The commit succeeds
- * only if the node still owns the id. This serializes the writes of all nodes without a leader.
+ * Writes use transactions, and all nodes share one transactional id. A node that initializes the id fences the previous
+ * writer and aborts its open transaction (KIP-98). The node then reads all records and decides what to write. Its
+ * commit succeeds only if no other node has fenced it in the meantime. So only one node writes at a time, and no leader
+ * is needed.
  */
 
 import type { Logger } from "../core/logger.ts";
@@ -98,8 +99,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Takes write access. If this node has no producer yet, it first fences the other nodes. It then reads the topic to
-   * its end. The returned `write` function stores records in one transaction, and fails if another node has fenced this
+   * Prepares a write. Creates a producer if this node has none, which fences the other nodes. Then reads the topic to
+   * its end. The returned `write` function stores records in one transaction. It fails if another node has fenced this
    * node in the meantime.
    */
   async take(): Promise<{ write(records: readonly RegistryRecord[]): Promise<void> }> {
@@ -109,8 +110,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Whether the last records that this node sent are committed. After a failed write, the result is reliable only once
-   * the node has initialized the transactional id again.
+   * Whether the last records that this node sent are committed. After a failed write, call {@link take} before reading
+   * this value. That call ends the open transaction and reads the topic, which shows the outcome.
    */
   get hasWritten(): boolean {
     return this.#written?.isRead === true;
@@ -146,8 +147,8 @@ export class SchemasTopic {
   }
 
   /**
-   * Polls until this node's last record can be read. The coordinator confirms a commit before it writes the marker that
-   * makes the records visible.
+   * Polls until this node's last record can be read. The transaction coordinator confirms a commit first, and only then
+   * writes the commit marker that makes the records visible.
    */
   async #untilRead(): Promise<void> {
     const { clock, timers } = this.#parts.reading().options;

@@ -13,7 +13,7 @@ import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 
 const QUOTE = 0x22;
-/** Marks a JSON string as the digits of a bigint. Real data never contains this mark, as it has no UTF-8 form. */
+/** A lone surrogate that marks a JSON string as the digits of a bigint. Text decoded from UTF-8 never has one. */
 const BIGINT = "\ud800";
 
 /** A warning about data that could still be decoded. */
@@ -26,8 +26,8 @@ export interface Remark {
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
-   * The purpose of the output. With "text", it is shown as JSON. With "value", {@link decodeValue} parses it, so 64-bit
-   * integers are written as numbers or marked as bigints. With "check", it is discarded after validation.
+   * How the output is used. "text": it is shown as JSON. "check": it is discarded after validation. "value": it is
+   * parsed by {@link decodeValue}, so 64-bit integers are written as numbers or marked as bigints.
    */
   purpose: "text" | "value" | "check" = "text";
   /** The size limit for the JSON of one key or value, in bytes. */
@@ -45,7 +45,7 @@ export class JsonOutput extends ByteWriter {
       this.#checkSize();
       return this.#remark;
     } catch (error) {
-      // Removes the byte position from the error message. It would mislead, because it counts from the start of a
+      // Removes the byte position from the error message. The position is misleading, because it is relative to a
       // buffer that may contain other records.
       const reason = messageOf(error).replace(/ (?:ending )?at \d+:/, ":");
       throw error instanceof SchemaError ? error : new SchemaError(this.path.describe(reason));

@@ -7,7 +7,7 @@ import type { EditTags } from "./tags.ts";
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
-/** The maximum JSON size of one key or value. It is needed because a few bytes can encode any number of values. */
+/** The maximum JSON size of one key or value. Without a limit, a few bytes could decode to a huge array. */
 export const MAX_JSON_BYTES = 64 * 1024 * 1024;
 
 /** A schema is invalid, or data do not match their schema. The message says what is wrong and what was expected. */
@@ -30,11 +30,11 @@ export interface Incompatibility {
   readonly info?: string;
 }
 
-/** A schema with all that is needed to parse it. */
+/** A schema's text, with everything that is needed to parse it. */
 export interface SchemaSource {
   readonly type: SchemaType;
   readonly text: string;
-  /** The texts of all schemas that this schema needs, by name. Each comes before the schemas that use it. */
+  /** The names and texts of all schemas that this schema needs, in dependency order. */
   readonly references: readonly (readonly [name: string, text: string])[];
 }
 
@@ -59,7 +59,7 @@ export interface Schema<Model = unknown> {
   recordNameIn?(data: Uint8Array): string;
   /** The names of the fields of a record, or of the first message. */
   readonly fieldNames: readonly string[];
-  /** A defect that does not make the schema unusable. A registry may still reject the schema. Null if none. */
+  /** A defect such as an invalid default, or null. The schema is usable, but a strict registry rejects it. */
   readonly flaw?: string | null;
   /** Calls `edit` for each record and field, and returns the canonical text with the new tags. */
   withTags(edit: EditTags): string;
@@ -79,8 +79,8 @@ export interface Schema<Model = unknown> {
 }
 
 /**
- * Parses a schema. `references` maps reference names to the texts of all schemas that it needs, directly or indirectly.
- * Each text comes before the schemas that use it. Throws {@link SchemaError}.
+ * Parses a schema. `references` maps reference names to the texts of all schemas that it needs, directly or indirectly,
+ * in dependency order. Throws {@link SchemaError}.
  */
 export type ParseSchema = (text: string, references: ReadonlyMap<string, string>) => Schema;
 

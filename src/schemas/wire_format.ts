@@ -42,7 +42,7 @@ export function schemaDataOf(
   headers: Headers,
 ): SchemaData | null {
   if (bytes === null) return null;
-  // The last header wins, as in Confluent's clients, because a copied record may still have the header of the original.
+  // Uses the last header, as Confluent's clients do. A copied record may still have its old header before the new one.
   for (let at = headers.length - 1; at >= 0; at--) {
     const { key, value } = headers[at]!;
     const named = key === SCHEMA_HEADERS[part] && value !== null ? withName(value) : null;

@@ -32,7 +32,7 @@ export class LocalRun {
   /** Records that no task has processed yet. */
   readonly #waiting = new Deque<{ readonly topic: string; readonly record: SourceRecord }>();
   #offset = 0;
-  /** The wall clock and the stream time after the last record. */
+  /** The wall-clock time and the stream time when the last record was processed. */
   #last = { wallMs: 0, timeMs: -1 };
   #wallMs: number;
 

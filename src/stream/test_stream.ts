@@ -34,7 +34,7 @@ export interface TestOptions {
   readonly applicationId?: string;
   /** The initial time of the clock, in milliseconds since 1970. */
   readonly startMs?: number;
-  /** After this time without a record, the time of windows follows the clock, as with `--idle-timeout`. */
+  /** After this time without a record, stream time follows the test's clock, as with `--idle-timeout`. */
   readonly idleTimeout?: Duration;
 }
 

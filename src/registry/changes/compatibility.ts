@@ -43,7 +43,8 @@ export async function incompatibilities(
     const old = basis.schemas.stored(version, basis.state);
     const reason = await old.whyUnusable();
     if (reason !== null) {
-      // Skips an unparsable version, which came from another registry. Otherwise it would block its subject forever.
+      // Skips a version that cannot be parsed, which was imported from another registry. Otherwise no new version of
+      // the subject could ever pass the check.
       basis.logger.warn("skipped a schema version in a compatibility check, because it cannot be parsed", {
         subject: version.subject,
         version: version.version,
@@ -68,8 +69,8 @@ export async function incompatibilities(
 const RESERVED = "confluent:reserved";
 
 /**
- * Reports fields that use a reserved name. Also reports names that the previous version reserved but the new schema
- * does not (`validateFields`).
+ * Reports fields that use a reserved name (`validateFields`). Also reports names that are reserved in the previous
+ * version, but no longer reserved in the new schema.
  */
 async function reservedFields(
   { parsed, metadata }: Candidate,
@@ -90,8 +91,8 @@ async function reservedFields(
 }
 
 /**
- * Returns the versions in the candidate's compatibility group, or all versions if no group is configured. The group
- * setting names a metadata property; versions with the same value of that property form a group.
+ * Returns the versions in the same compatibility group as the candidate schema. A group consists of the versions that
+ * have the same value in one configured metadata property. Returns all versions if no such property is configured.
  */
 function inGroup(
   { metadata }: Candidate,
@@ -123,8 +124,8 @@ const LENIENT =
   /^(?:(?:ADDITIONAL|UNEVALUATED)_PROPERTIES_(?:NARROWED|REMOVED)|PROPERTY_(?:ADDED_TO_OPEN|(?:ADDED|REMOVED)_NOT_COVERED_BY_PARTIALLY_OPEN)_CONTENT_MODEL)$/;
 
 /**
- * Returns the incompatibilities between `reader` and `writer` as messages in the exact format that clients parse. The
- * messages call the two schemas "new" and "old", and put the rule name in quotes after `errorType`.
+ * Returns the incompatibilities between `reader` and `writer` as messages. Clients parse these messages, so the format
+ * must not change: the two schemas are called "new" and "old", and `errorType` holds the rule name in quotes.
  */
 async function shown(
   reader: FencedSchema,

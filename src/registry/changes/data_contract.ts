@@ -62,8 +62,8 @@ export function isSameContract(sent: Contract, one: Contract): boolean {
 }
 
 /**
- * Like {@link isSameContract}, but treats the version number in the metadata separately. If the client sent no number,
- * the number is ignored. If it sent one, that number must equal `one.version`.
+ * Like {@link isSameContract}, but with a special rule for the version number in the metadata. If the client sent a
+ * version number, it must equal `one.version`. Otherwise the version number is not compared.
  */
 export function isSameButForNumber(sent: Contract, one: Contract & Pick<StoredSchema, "version">): boolean {
   const number = sent.metadata?.properties?.[VERSION];

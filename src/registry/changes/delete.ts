@@ -1,6 +1,6 @@
 /**
- * Deletes versions and subjects. A soft delete comes first and keeps existing data readable; a permanent delete may
- * follow.
+ * Deletes versions and subjects. A soft delete comes first, and existing data stays readable after it. A permanent
+ * delete may follow.
  */
 
 import { refusals } from "../errors.ts";
@@ -56,7 +56,7 @@ export function deleteVersion(
 
 /**
  * Returns the registry records that permanently delete `versions`. Throws if a soft-deleted schema refers to one of the
- * versions, because data written with that schema still needs the referenced types.
+ * versions. Data that was written with the soft-deleted schema still needs the referenced types.
  */
 function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
   const leaving = new Set(versions);

@@ -23,8 +23,8 @@ export function checkWritable(subject: string, basis: Basis): void {
 export interface Registration {
   readonly version: StoredSchema;
   /**
-   * Whether the response must contain the whole version. This is needed if the version has metadata or rules, or if it
-   * contains more than the client sent.
+   * Whether the response must contain the full version, because the registry may have added to what the client sent.
+   * This is the case if the client sent no schema text, or if the version has metadata or rules.
    */
   readonly isCompleted: boolean;
 }
@@ -76,8 +76,9 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
 }
 
 /**
- * The existing versions that may match the client's request. A request for a specific new version number never matches
- * an old version.
+ * Returns the existing versions that may match a request to register a schema. `version` is the requested version
+ * number: null allows all versions, and -1 only the newest. An explicit number matches an existing version only in
+ * import mode.
  */
 function comparableTo(
   version: number | null,
@@ -109,8 +110,8 @@ function checkMode({ subject, id }: SentSchema, mode: string): void {
 }
 
 /**
- * Returns the id for a schema. An id that the client sent is used first. Otherwise, an identical schema in this context
- * supplies the id. If there is none, the next free id is used. Throws if the client's id belongs to a different schema.
+ * Returns the id for a schema, in this order of preference: the id that the client sent, the id of an identical schema
+ * in the same context, or the next free id. Throws if the client's id belongs to a different schema.
  */
 function idFor(schema: SentSchema, { state }: Basis): number {
   const context = contextOf(schema.subject);
@@ -152,8 +153,8 @@ function stored(
 }
 
 /**
- * Finds the older soft-deleted versions with the same id as the newly registered schema. They can be removed, unless
- * other schemas refer to them.
+ * Finds the older soft-deleted versions that have the same id as the newly registered schema, and can therefore be
+ * removed. Leaves out the versions that other schemas refer to.
  */
 function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState): readonly StoredSchema[] {
   return state.versions(subject, "only").filter((one) =>

@@ -40,7 +40,7 @@ function checkRule({ name = "", type, mode, onSuccess, onFailure }: Rule, modes:
     );
   }
   if (!type) throw refusals.invalidRules(`Missing rule type in rule '${name}'`);
-  // The mode is optional: clients assume a mode that is valid for the rule's list.
+  // A rule may omit its mode. Clients then use a valid default mode.
   if (mode !== undefined && !modes.includes(mode)) {
     throw refusals.invalidRules(`Invalid mode ${mode} in rule '${name}'; expected ${modes.join(", ")}`);
   }

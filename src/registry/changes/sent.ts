@@ -19,8 +19,8 @@ export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "delet
   /** The schema id that the client specifies in import mode; null otherwise. */
   readonly id: number | null;
   /**
-   * The requested version number. The value -1 means the newest version or a new one. Null means any version that has
-   * the schema.
+   * The requested version number. With -1, the schema must match the newest version, or it becomes a new version. With
+   * null, it may match any version.
    */
   readonly version: number | null;
   /** Whether to normalize the schema's text. */
@@ -71,7 +71,8 @@ export async function lookUp(
   const versions = state.versions(sent.subject, deleted);
   const previous = state.version(sent.subject, "latest");
   const contract = contractOf(sent, previous, state.configFor(sent.subject), null);
-  // An empty rule set in a request is treated differently from a missing rule set.
+  // A request with a rule set, even an empty one, matches only versions with a rule set. A request without a rule set
+  // matches only versions without one.
   const alike = versions.filter(({ ruleSet }) => (ruleSet === null) === (sent.ruleSet === null));
   const verbatim = await findVerbatim(sent, alike, basis);
   if (verbatim !== undefined) return verbatim;

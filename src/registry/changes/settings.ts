@@ -103,7 +103,7 @@ function withoutMode(subject: string | null, { state }: Basis): RegistryRecord[]
   return state.mode(subject) === null ? [] : [{ type: "MODE", subject, value: null }];
 }
 
-/** Returns the records that remove the config and mode of a subject or context that is being deleted. */
+/** Returns the registry records that remove the config and the mode of a deleted subject or context. */
 export function withoutSettings(subject: string, basis: Basis): RegistryRecord[] {
   const hasConfig = basis.state.config(subject) !== null;
   return [

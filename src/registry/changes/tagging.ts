@@ -24,6 +24,7 @@ export async function withTags(
   const hasFormer = areInherited && previous?.schemaType === sent.schemaType;
   const inherited = hasFormer ? await refusing(basis.schemas.stored(previous, basis.state).tags()) : [];
   const schema = await refusing(parsed.withTags({ toAdd, toRemove, inherited }));
-  // A tag change sets `version` to -1 (the next version), so that the new version stores its number in its metadata.
+  // If tags change and the request has no version number, sets `version` to -1 (the next version). The new version then
+  // stores its number in its metadata.
   return { ...sent, schema, version: sent.version ?? (toAdd.length + toRemove.length > 0 ? -1 : null) };
 }

@@ -1,7 +1,9 @@
 /**
- * The fence is a sandbox for all work on users' schemas and records. Jobs run in helper processes. A helper starts on
- * first use, exits when idle, and kills itself if it exceeds a time or memory limit. Threads would not be enough: only
- * Node can limit a thread's memory, and that limit covers only the heap.
+ * A sandbox, called the fence, for all work on users' schemas and records. Jobs run in helper processes. A helper
+ * starts on first use, exits when idle, and kills itself if it exceeds a time or memory limit.
+ *
+ * Threads would not be enough. Node is the only runtime that can limit a thread's memory, and that limit covers only
+ * the heap.
  */
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
@@ -15,18 +17,18 @@ import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
 const MAX_HELPERS = 3;
 /**
- * The number of helper processes that one job owner (a topic or subject) may use at a time. Owners that recently
- * exceeded a time or memory limit count together as a single owner.
+ * The maximum number of helper processes that the jobs of one topic or subject may use at a time. All topics and
+ * subjects whose jobs recently exceeded a time or memory limit share one such quota.
  */
 const MAX_OF_PARTY = 2;
 const SUSPECT_MS = 60_000;
-/** Another helper starts when a job has waited this long. */
+/** Another helper process is started when a job has waited this long for a free helper. */
 const PATIENCE_MS = 25;
 const IDLE_MS = 30_000;
 const START_TIMEOUT_MS = 60_000;
 /**
- * A helper clears its schema cache when it exceeds one of these limits: the number of schemas, or their total text
- * length.
+ * The limits of a helper process's schema cache: the number of schemas, and their total text length. The cache is
+ * cleared when it exceeds either limit.
  */
 const MAX_KEPT_SCHEMAS = 1_000;
 const MAX_KEPT_LENGTH = 4 * 1024 * 1024;
@@ -39,7 +41,7 @@ export interface FenceParts {
   readonly limits: JobLimits;
   /** Called if the platform cannot start helper processes. Jobs then run in this process, without limits. */
   readonly onUnfenced?: () => void;
-  /** Called when a job exceeds a time or memory limit. `party` is the owner of the job. */
+  /** Called when a job exceeds a time or memory limit. `party` is the topic or subject that the job belongs to. */
   readonly onLimit?: (party: string, reason: string) => void;
   /** Provides the schema parsers for jobs that run in this process. */
   readonly parserOf?: ParserOf;
@@ -57,7 +59,7 @@ interface Seat {
   readonly helper: Helper;
   readonly keys: Set<number>;
   keptLength: number;
-  /** The owner of the job that the helper is running; null while the helper is idle. */
+  /** The topic or subject whose job the helper is running; null while the helper is idle. */
   party: string | null;
   idle: Timer | null;
 }
@@ -70,7 +72,7 @@ export class Fence {
   readonly #parts: FenceParts;
   readonly #seats = new Set<Seat>();
   readonly #waiting = new Set<Waiting>();
-  /** The time at which each job owner last exceeded a time or memory limit. */
+  /** For each topic or subject, the last time that one of its jobs exceeded a time or memory limit. */
   readonly #suspects = new Map<string, number>();
   readonly #keys = new WeakMap<SchemaSource, number>();
   #nextKey = 0;

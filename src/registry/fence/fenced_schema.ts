@@ -11,7 +11,7 @@ import type { Form, SchemaFacts, Task } from "./messages.ts";
 export class FencedSchema {
   readonly source: SchemaSource;
   readonly fence: Fence;
-  /** Set if the schema's source is incomplete. Every call then fails with this error. */
+  /** Set if the schemas that this schema refers to could not be collected. Every call then fails with this error. */
   readonly failure: SchemaError | null;
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;

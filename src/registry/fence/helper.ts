@@ -20,7 +20,10 @@ import {
   startOfMessage,
 } from "./messages.ts";
 
-/** Larger data is written in pieces of this size, because a runtime may copy any data that it cannot write at once. */
+/**
+ * Data is written to the helper process in chunks of at most this size. The JavaScript runtime may copy any data that
+ * it cannot write immediately, so one large write could need much memory.
+ */
 const PIECE_BYTES = 1024 * 1024;
 /** A message with a body below this size is concatenated and sent in a single write. */
 const JOINED_BYTES = 16 * 1024;

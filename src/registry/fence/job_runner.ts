@@ -11,8 +11,8 @@ import { dataEncoderOf } from "../../schemas/wire_format.ts";
 import type { Job, Message, Problem, Problems, RecordTask, Reply, Task } from "./messages.ts";
 
 /**
- * The time limit and the output limit of a job on records. At either limit, the job returns the items that it has
- * finished, so that other jobs can run.
+ * How long a job may process records, and how much output it may produce. At either limit, the job returns the results
+ * that it has so far, so that other jobs can run.
  */
 const TURN_MS = 20;
 const TURN_BYTES = 1024 * 1024;
@@ -26,7 +26,7 @@ const NO_BODY = new Uint8Array(0);
 export interface RunnerParts {
   readonly parserOf: ParserOf;
   readonly nowMs: () => number;
-  /** The runner writes the index of the current item into this array, or -1 if it is not processing an item. */
+  /** The runner writes the index of the key or value that it is processing into this array, or -1 if there is none. */
   readonly place: Int32Array;
 }
 

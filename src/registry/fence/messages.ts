@@ -28,7 +28,8 @@ export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions
 export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames" | "flaw">;
 
 /**
- * A task that runs on each item of the body. An item consists of the index of its schema, its length, and its bytes.
+ * A task that runs on each item (a key or value) in the body of a job message. Each item is encoded as the index of its
+ * schema, its length, and its bytes.
  */
 export type RecordTask =
   /** Decodes the item to JSON. */
@@ -59,7 +60,7 @@ export interface Reply {
   readonly result?: unknown;
   /** The message of a `SchemaError`. */
   readonly error?: string;
-  /** Whether the helper has too little memory left for the next job. */
+  /** Whether the helper process has too little memory left to run another job. */
   readonly isSpent?: boolean;
 }
 

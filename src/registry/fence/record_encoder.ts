@@ -56,7 +56,10 @@ export async function* encoded(
   }
 }
 
-/** Describes an error of {@link encoded}, as the end of a sentence about the key or value. */
+/**
+ * Formats an error of {@link encoded} as text that can follow "the key" or "the value" in a message. `mismatch` is the
+ * wording to use if the data does not match the schema.
+ */
 export function whyNotEncoded(error: SchemaError, mismatch: string): string {
   return `${error instanceof LimitError ? "cannot be checked" : mismatch}: ${error.message}`;
 }

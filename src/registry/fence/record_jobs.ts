@@ -38,8 +38,8 @@ export async function* outcomesOf(
   { task, party }: { readonly task: ItemTask; readonly party: string },
 ): AsyncGenerator<readonly Outcome[]> {
   /**
-   * The item that exceeded a limit. The helper exited at that item, so the outcomes of the job's earlier items were
-   * lost.
+   * The item at which the helper process exceeded a time or memory limit and exited. The results of the earlier items
+   * in that job were lost, so those items are sent again.
    */
   let stopped = null as { readonly index: number; readonly text: string } | null;
   let size = JOB_ITEMS;
@@ -55,12 +55,12 @@ export async function* outcomesOf(
           task,
           party,
         );
-        // Limits the next job to twice the number of items that this job completed. A larger job would be wasteful if
-        // it stopped early, because its remaining items must be sent again.
+        // Limits the next job to twice the number of items that this job completed. A job may stop early, and its
+        // unprocessed items must then be sent again, so a much larger job would waste work.
         size = Math.min(JOB_ITEMS, 2 * outcomes.length);
       } catch (error) {
         if (error instanceof HelperError && task.kind === "decode") {
-          // Reports the error for each item instead of throwing, so that a reader still gets the raw bytes.
+          // Reports the error for each item instead of throwing, so that the user still gets the undecoded bytes.
           const problem = { kind: "invalid", text: error.message } as const;
           return yield items.slice(done).map(() => ({ bytes: null, problem }));
         }

@@ -51,13 +51,13 @@ export interface Use<Found> {
   readonly found: Found;
   readonly isForeign: boolean;
   /**
-   * Set if the data may be a plain number that only looks like a schema id. If one of these doubtful values fails to
-   * decode, all doubtful values of the topic are treated as numbers.
+   * Set if the data may be a plain number that only looks like a schema id. Such data is decoded on trial. After one
+   * failure, `hasNumbers` is set, and all such data of the topic is treated as numbers.
    */
   readonly doubt?: { hasNumbers: boolean };
 }
 
-/** Returns the message for data that is not decoded because it may be a plain number. */
+/** Returns the message that says that a key or value was not decoded, because it may be a plain number. */
 export function mayBeNumbers(name: SchemaName): string {
   return `schema ${name} is not registered for this topic, so these bytes may be a plain number rather ` +
     "than a schema id";
@@ -66,8 +66,7 @@ export function mayBeNumbers(name: SchemaName): string {
 /** How long an unused schema stays cached, in milliseconds. */
 const MAX_IDLE_MS = 300_000;
 /**
- * The delay before a schema is requested again, in milliseconds. Applies to schemas that are unavailable or may have
- * changed.
+ * The delay before the registry is asked again for a schema that was unavailable or may have changed, in milliseconds.
  */
 const RETRY_MS = 30_000;
 /** The retry delay for an unknown schema, which may be imported at any time. */
@@ -87,8 +86,8 @@ interface Known<Found> {
   /** The time when this cache entry expires, in monotonic milliseconds. */
   readonly untilMs: number;
   /**
-   * Whether the schema's id was also seen in data whose size rules out a plain number. If so, the id is trusted for
-   * these keys or values.
+   * Whether this schema id was seen in a key or value that cannot be a plain number, because of its size. The id is
+   * then trusted in the topic's other keys or values too.
    */
   isProven: boolean;
 }
@@ -117,8 +116,8 @@ export class FoundSchemas<Found extends FoundSchema> {
   }
 
   /**
-   * Looks up the schemas for the entries of `named`. Returns a function that takes an entry and its size. That function
-   * returns the schema for decoding the entry, or the reason why the entry is not decoded.
+   * Looks up the schemas that the keys or values in `named` refer to. Returns a function to call with each key or value
+   * and its size. That function returns the schema to decode with, or the reason not to decode.
    */
   async find(
     named: readonly (SchemaData | null)[],
@@ -172,8 +171,8 @@ export class FoundSchemas<Found extends FoundSchema> {
     try {
       result = await this.#options.find(name, column) ?? UNKNOWN;
     } catch (error) {
-      // Detects a registry error by its `code` instead of its class. The error can arrive in several ways, and only the
-      // code is present in all of them.
+      // Recognizes a registry error by its `code`. The error's class depends on how the registry is accessed, but the
+      // code is always present.
       const { code } = error as { readonly code?: unknown };
       if (typeof code !== "number" || code < REFUSALS || code >= OUTAGES) throw error;
       result = messageOf(error);
@@ -184,12 +183,14 @@ export class FoundSchemas<Found extends FoundSchema> {
 }
 
 /**
- * Returns a function that decides whether the schema id in a key or value is real. A schema registered for this topic
- * is always trusted. Copied records and dead letters may use a schema of another topic. That schema is trusted if the
- * data's size rules out a plain number.
+ * Returns a function that decides whether a key or value really has a schema id, or is a plain number that looks like
+ * one. A schema that is registered for this topic is always trusted.
  *
- * If the size does not rule that out, keys and primitive values stay undecoded. Values with a record schema are decoded
- * until one of them fails to match the schema.
+ * Copied records and dead letters may use a schema of another topic. Such a schema is trusted once it appears in data
+ * that does not have the size of a number.
+ *
+ * Until then, data is decoded only on trial, and only with a record schema. For a key, the schema's subject must also
+ * be named after the record type. The trial ends when some data fails to match its schema.
  */
 async function judgeOf<Found extends FoundSchema>(
   found: Found,

@@ -28,8 +28,8 @@ const SAMPLE = 64;
 /** The Protobuf message-index prefix that selects the first message of a schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
 /**
- * The maximum number of cached decoding failures. A failure is cached if the decoding exceeded a limit, because
- * dashboards request the same records repeatedly.
+ * The maximum number of cached decoding failures. Only failures at a time or memory limit are cached. They are slow to
+ * repeat, and dashboards request the same records again and again.
  */
 const MAX_REMEMBERED = 1_000;
 
@@ -43,7 +43,7 @@ export interface Decoded<Found extends FoundSchema = FoundSchema> {
   readonly problem: string | null;
   /** Whether decoding exceeded the time or memory limit of the helper process. Such an attempt is slow. */
   readonly isAtLimit?: boolean;
-  /** Whether the only problem is that the record names a different schema than the reader supplied. */
+  /** Whether the only problem is that the user supplied one schema, but the record refers to a different schema. */
   readonly isOtherSchema?: boolean;
 }
 
@@ -123,7 +123,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
     const isChosen = readAs?.key !== undefined || readAs?.value !== undefined;
     let [group, bytes] = [[] as Held<Found>[], 0];
-    // Groups start small and grow, so that a reader that needs few records does not wait until many are decoded.
+    // Records are decoded in groups that start small and grow. A caller that needs only a few records then does not
+    // wait for many to be decoded.
     let size = 1;
     const show = () => {
       const records = group;
@@ -135,8 +136,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       const { offset, timestamp, key, value, headers } = record;
       group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      // An eight-byte key or value may be a plain number that only looks like a schema id. In that case a larger group
-      // is collected, because the neighbouring records help to decide.
+      // An eight-byte key or value may be a plain number that only looks like a schema id. In that case, collects a
+      // larger group of records, because the other records may show whether the id is real.
       const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
       return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
     });
@@ -250,8 +251,8 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
 /** Whether a record names no schema. */
 function isPlain(record: FetchedRecord): boolean {
   const { headers } = record;
-  // For most records, the first byte of the key and of the value is enough to decide. Creating views of the key and
-  // value would cost more than all other work of a search.
+  // Fast path: the first byte of the key and of the value usually shows that there is no schema id. Creating byte views
+  // of the key and value would be the most expensive part of searching a topic.
   if (record instanceof RecordCursor && headers.length === 0) {
     const { payload, keyAt, valueAt } = record;
     if (!mayNameSchema(payload[keyAt]) && !mayNameSchema(payload[valueAt])) return true;
@@ -261,8 +262,8 @@ function isPlain(record: FetchedRecord): boolean {
 }
 
 /**
- * Returns the byte ranges to try with the reader's schema. There may be more than one, because an apparent schema id
- * prefix may really be part of the data.
+ * Returns the candidate bytes to decode with the schema that the user supplied. If the data seems to start with a
+ * schema id, there are two candidates: with and without that prefix. The prefix may really be part of the data.
  */
 function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
   if (named?.isInHeader) return [named.data];
@@ -306,8 +307,8 @@ function decodedOf<Found extends FoundSchema>(
       ? { json: bytes, schema: found, problem }
       : { json: bytes, schema: found, problem: `${other}, so the JSON may be wrong`, isOtherSchema: true };
   }
-  // Discards a partial result from another topic's schema, because arbitrary bytes are often partly valid Avro or
-  // Protobuf. JSON is exempt: bytes are never valid JSON by accident.
+  // Discards a partial result if the schema belongs to another topic, because arbitrary bytes are often partly valid
+  // Avro or Protobuf. A result of a JSON Schema is kept, because bytes are never valid JSON by accident.
   const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
   const text = `${found === null ? "the given schema" : `schema ${found.id}`}: ${problem.text}`;
   return {

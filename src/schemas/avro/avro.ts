@@ -11,7 +11,7 @@ import { type AvroType, isNamed, nameOf } from "./types.ts";
 
 export function parseAvro(text: string, references: ReadonlyMap<string, string>): Schema<AvroType> {
   const parser = new Parser();
-  // Collects the names of the types that referenced schemas define. These types are printed by name only.
+  // The names of the types from referenced schemas. The canonical text names these types without defining them.
   const referred = [...references.values()].map((one) => parser.parse(one)).filter(isNamed).map(nameOf);
   parser.flaw = null;
   const root = parser.parse(text);

@@ -47,8 +47,8 @@ const SENTENCES = {
 class Comparison {
   readonly found: Incompatibility[] = [];
   /**
-   * Caches the result for each pair of reader and writer. A recursive type leads back to a pair whose check is still
-   * running. That pair counts as compatible until proved otherwise.
+   * Caches the result for each pair of reader type and writer type. A pair that is still being checked counts as
+   * compatible, which stops endless recursion in recursive types.
    */
   readonly #known = new Pairs<{ canRead: boolean; readonly isReported: boolean }>();
 
@@ -68,7 +68,7 @@ class Comparison {
       );
     }
     if (writer.kind === "union") {
-      // The path restarts for each branch, as in Avro's own library.
+      // Error paths start from the root again in each union branch, as in Avro's Java library.
       return every(writer.branches, (branch) => this.canRead(reader, branch, path === null ? null : ""));
     }
     if (reader.kind === "union") {

@@ -21,7 +21,7 @@ import {
 type Fields = Readonly<Record<string, unknown>>;
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-/** Attribute names that Avro reserves for certain types. On any other type, Avro's Java library drops them. */
+/** Avro's reserved attribute names. Avro's Java library drops them from types that do not use them. */
 const RESERVED = new Set(
   ["type", "name", "namespace", "doc", "aliases", "fields", "items", "values", "size", "symbols"],
 );
@@ -140,7 +140,7 @@ export class Parser {
     if (typeof name !== "string") throw new SchemaError(`No name in schema: ${shown(json)}`);
     const namespace = typeof json["namespace"] === "string" ? json["namespace"] : outer;
     const fullName = fullNameOf(name, namespace);
-    // The namespace before the last dot is not checked, as in Avro's library.
+    // Validates only the simple name and not the namespace, as Avro's Java library does.
     checkName(simpleNameOf(fullName));
     if (isPrimitive(fullName)) {
       throw new SchemaError(`Schemas may not be named after primitives: ${fullName}`);
@@ -151,7 +151,7 @@ export class Parser {
     return { fullName, doc: docOf(json), aliases, attributes: attributesOf(json, reserved) };
   }
 
-  /** Registers a named type. An identical redefinition is allowed, because two references may both define it. */
+  /** Registers a named type. Allows an identical redefinition, because two referenced schemas may define one type. */
   #define(type: NamedType): NamedType {
     const known = this.#names.get(type.fullName);
     if (known === undefined) this.#names.set(type.fullName, type);

@@ -45,7 +45,7 @@ export function printJson(value: unknown, order: Order = "as written"): string {
 type Order = "as written" | "sorted";
 
 class Printer {
-  /** The full names of the types that are already printed. Null means that no type is printed in full. */
+  /** The full names of the types that were already printed. If null, all named types are printed by name only. */
   readonly #known: Set<string> | null;
   readonly #order: Order;
 

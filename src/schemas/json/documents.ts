@@ -122,8 +122,8 @@ export class Documents {
     }
     if (!isFields(schema)) return given;
     const id = schema[draft === 4 ? "id" : "$id"];
-    // Drafts before 2019 ignore an id next to a `$ref`. This code makes an exception for the root, because many schemas
-    // have both an id and a `$ref` there.
+    // Drafts before 2019 ignore an id next to a `$ref`. The id of the root schema is used anyway, because many schemas
+    // have both an id and a `$ref` at the root.
     const isIgnored = draft < 2019 && "$ref" in schema && !isRoot;
     const hasUri = typeof id === "string" && !id.startsWith("#") && !isIgnored;
     const place = hasUri ? { ...given, base: resolve(given.base, id).replace(/#.*/, "") } : given;

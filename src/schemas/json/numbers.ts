@@ -33,7 +33,7 @@ export function standInsFor(json: string, ofSchema: readonly bigint[]) {
   };
 }
 
-/** Finds a number that must be an integer, but has a fraction that a double loses, such as 1.00000000000000000001. */
+/** Returns an error if an integer is required, but a number only rounds to one, such as 1.00000000000000000001. */
 export function lostFractionIn(json: string, check: (value: unknown) => string | null): string | null {
   if (!/[\d.]{17}|\d[eE]-/.test(json)) return null;
   const isLost = (token: string) => Number.isInteger(Number(token)) && splitNumber(token).hasFraction;

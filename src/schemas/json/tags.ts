@@ -15,8 +15,8 @@ export function editTags(canonical: string, edit: EditTags): string {
 }
 
 /**
- * Calls `edit` for each record and field within `schema`. `path` is the schema's path with a trailing dot. `names`
- * holds the schema's field name, if it is a property of an enclosing schema.
+ * Calls `edit` for each record and field within `schema`. `path` is the path of `schema`, with a trailing dot. If
+ * `schema` describes a property of an object, `names` holds the field name of that property.
  */
 function visit(schema: unknown, path: string, names: readonly EntityName[], edit: EditTags): void {
   if (!isFields(schema)) return;

@@ -58,8 +58,8 @@ class Comparison {
   constructor(reader: DescFile, writer: DescFile) {
     this.#reader = reader;
     this.#writer = writer;
-    // A changed package is incompatible, because it renames the generated code and the record's subject. The packages
-    // of imports may change.
+    // A changed package is incompatible, because it changes the names in generated code, and subject names that are
+    // based on the record name. The packages of imported files may change.
     if (reader.proto.package !== writer.proto.package) this.#add("PACKAGE_CHANGED", "#/");
     this.#messages("#", reader.messages, writer.messages);
   }
@@ -87,7 +87,7 @@ class Comparison {
     this.#messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
-  /** Checks that the writer cannot set two fields that share a oneof in the reader. The reader would lose one. */
+  /** Reports fields that the writer can set together, but that share a oneof in the reader, which keeps only one. */
   #oneofs(path: string, reader: DescMessage, writer: DescMessage): void {
     const writers = byNumber(writer);
     for (const oneof of reader.oneofs) {

@@ -71,8 +71,8 @@ function messageAt(file: DescFile, path: readonly number[]): DescMessage {
 }
 
 /**
- * Finds the message type at an index that a client sent. Clients never send a map entry type. If the index points to
- * one, the client must count map entries differently. The index is then applied to a list without the map entries.
+ * Finds the message type at an index that a client sent. If the index points to a map entry type, which no client
+ * sends, then the client counts map entries differently. In that case, looks only at the other message types.
  */
 function messageFor(index: number, messages: readonly DescriptorProto[]): DescriptorProto | undefined {
   if (messages[index]?.options?.mapEntry !== true) return messages[index];

@@ -252,7 +252,7 @@ function writeValue(
   } else output.json(`"${value}"`);
 }
 
-/** Writes a `google.protobuf.Any` as JSON. If the schema does not import the value's type, writes base64. */
+/** Writes a `google.protobuf.Any` as JSON. Its value is written as base64 if the schema lacks the value's type. */
 function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   const url = decodeUtf8(bytes, name.from, name.to);
   if (url === "" && from === to) return output.json("{}");

@@ -41,7 +41,7 @@ class Files {
   readonly #files = new Map<string, DescFile>();
   /** The stack of files that are being linked, used to detect import cycles. */
   readonly #open: string[] = [];
-  /** Imports that are not among the references. Registries accept such an import if it is needed only for options. */
+  /** Imports for which no reference was given. Registries accept such an import if only options use it. */
   readonly #missing: string[] = [];
 
   constructor(references: ReadonlyMap<string, string>) {

@@ -25,8 +25,8 @@ const FLUSH_TIMEOUT_MS = 1_000;
 export interface HostParts {
   readonly brokerId: number;
   /**
-   * The replication factor for the topics that store programs and their output. They have fewer replicas until the
-   * cluster has enough brokers.
+   * The replication factor of the topics that store programs and their output. These topics have fewer replicas while
+   * the cluster has too few brokers.
    */
   readonly replicationFactor: number;
   /** Opens a Kafka client with the broker's permissions. `ProgramHost` closes it. */

@@ -9,8 +9,8 @@ export class PrintedLines {
   #leftOut = 0;
 
   /**
-   * Returns the lines to store for a printed `line`. The result is normally the line itself, and is empty if the rate
-   * limit is exceeded. A note about earlier dropped lines may precede the line.
+   * Returns the lines to store when the program prints `line`. This is normally just `line`, or nothing if the rate
+   * limit is exceeded. If earlier lines were dropped, a note that says so may come first.
    */
   take(line: string, nowMs: number): string[] {
     const second = Math.floor(nowMs / 1_000);

@@ -153,8 +153,8 @@ export function pause(name: string, isPaused: boolean): ProgramRecord {
 }
 
 /**
- * Returns the records that remove a program. The records also delete its status on all brokers. Some of those brokers
- * may no longer exist, and so cannot delete it themselves.
+ * Returns the records that remove a program and its status on every broker. The status records are included because a
+ * broker that no longer exists cannot delete its own status.
  */
 export function removal({ name, instances }: Program): ProgramRecord[] {
   const reports = [...instances.keys()].map((brokerId) => report(name, brokerId, null));

@@ -167,8 +167,8 @@ export class KStream<K, V> {
       ...one,
       node: one.program.add([one.node, two.node], { kind: "merge", make: passing }),
       topics: [...one.topics, ...two.topics],
-      // Marks the merged stream for repartitioning if the two streams serialize keys differently, because the same key
-      // may then be in two partitions.
+      // Marks the merged stream for repartitioning if the two streams serialize keys differently. Equal keys may then
+      // be in different partitions.
       isRekeyed: one.isRekeyed || two.isRekeyed || !hasSameKeys,
       hasSourceKey: hasSame && one.hasSourceKey && two.hasSourceKey,
       hasSourceValue: hasSame && one.hasSourceValue && two.hasSourceValue,
@@ -213,9 +213,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * Converts the stream to a table with the last value of each key. "Last" means by offset, so a late record replaces
-   * one with a newer timestamp. A record without a value removes the row, and a record without a key is dropped. The
-   * rows are in a store with a changelog.
+   * Converts the stream to a table with the last value of each key. The offset decides which value is last, not the
+   * timestamp. A record without a value removes the row, and a record without a key is dropped. The rows are kept in a
+   * store with a changelog.
    */
   toTable(options: HistoryOptions<K, V> = {}): KTable<K, V> {
     checked("toTable", options, HISTORY_OPTIONS);
@@ -224,11 +224,14 @@ export class KStream<K, V> {
   }
 
   /**
-   * Joins records of the same key: with those of another stream that are near enough in time, or with the row that a
-   * table has at that moment. Records without a key, a value or a partner are dropped.
+   * Joins each record with matching data of the same key. In a join with a stream, a record matches the other stream's
+   * records within the join window. In a join with a table, a record matches the table's current row. Records without a
+   * key, a value or a match are dropped.
    *
-   * The records of two streams stay in stores with a changelog as long as the window and its grace. A record that comes
-   * later than that finds no partner. When a row of a table changes, earlier results stay as they are.
+   * A join of two streams keeps their records in stores with a changelog, for the join window plus its grace period. A
+   * record that arrives later finds no match.
+   *
+   * In a join with a table, a change of a row does not update earlier results.
    */
   join<V2, R>(
     other: KStream<K, V2>,
@@ -280,9 +283,10 @@ export class KStream<K, V> {
   }
 
   /**
-   * Runs a custom processor with its own stores and timers. Each store has a changelog. The processor's record function
-   * may be a generator. The records that it yields are then forwarded, and they determine the key and value types of
-   * the resulting stream.
+   * Runs a custom processor with its own stores and timers. Each store has a changelog.
+   *
+   * The function that handles a record may be a generator. The records that the generator yields are forwarded, and
+   * their types become the key and value types of the resulting stream.
    */
   process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
     processor: Processor<K, V, K2, V2, S, R>,
@@ -350,8 +354,8 @@ export class KStream<K, V> {
   }
 
   /**
-   * Adds an operator. `changed` lists the parts of a record that the operator replaces. The entry "content" means that
-   * the operator may modify objects in place.
+   * Adds an operator. `changed` says whether the operator replaces a record's "key" or "value". It includes "content"
+   * if the operator may modify the key or value object in place.
    */
   #then<K2, V2>(
     operator: { readonly kind: string; readonly code: unknown; readonly make: MakeStep },

@@ -64,8 +64,10 @@ export class KTable<K, V> {
 
   /**
    * Like {@link mapValues}, but the transformer has its own stores and timers. The transformer is also called for
-   * removals, with a null value. If the `store` option is not set, the transformer runs again whenever a row is looked
-   * up or subtracted from an aggregate.
+   * removals, with a null value.
+   *
+   * Without the `store` option, results are not stored. The transformer then runs again whenever a later operator looks
+   * up a row, or subtracts the row's old value from an aggregate.
    */
   transformValues<V2, S extends ProcessorStores = Record<never, never>>(
     transformer: ValueTransformer<K, V, V2, S>,
@@ -130,8 +132,8 @@ export class KTable<K, V> {
       );
     }
     const options = typeof suppressed === "function" ? suppressed(made.closesAfterMs) : suppressed;
-    // Requests the previous value with each change, because look-ups must return that value while the change is
-    // suppressed.
+    // Makes the upstream table send the previous value with each change. While a change is suppressed, look-ups must
+    // still return that previous value.
     made.sendPrevious(true);
     const state = {
       store: timeStore<unknown, readonly unknown[]>({
@@ -160,11 +162,12 @@ export class KTable<K, V> {
   }
 
   /**
-   * Joins the rows of two tables: those with the same key, or each row with the one whose key `foreignKey` returns.
-   * Each change of either table makes a new result.
+   * Joins the rows of two tables. By default, rows with the same key are joined. With `foreignKey`, each row of this
+   * table is joined with the row of `other` whose key `foreignKey` returns. A change in either table produces a new
+   * result.
    *
-   * With a foreign key the tables may have different numbers of partitions. Requests and responses between their tasks
-   * go through two internal topics, so results come a little later.
+   * In a foreign-key join, the tables may have different numbers of partitions. Their tasks exchange requests and
+   * responses through two internal topics, which delays the results slightly.
    */
   join<V2, R>(
     other: KTable<K, V2>,
@@ -222,8 +225,8 @@ export class KTable<K, V> {
     const usual = derivation.isFilter ? former : { ...former, valueSerde: serdeAfter(former.valueSerde) };
     const serdes = chosenSerdes(options, usual);
     const state = this.#state(kind, serdes, options);
-    // A filter requests the previous values, if they are available. It can then omit the tombstones of rows that it
-    // never emitted.
+    // A filter asks the upstream table for the previous value of each change, if that needs no new store. If the
+    // previous value was filtered out too, the filter does not need to emit a tombstone.
     const isFilter = derivation.isFilter && former.hasVersions !== true;
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {

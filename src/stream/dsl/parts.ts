@@ -29,8 +29,8 @@ export interface StreamParts extends Parts {
   readonly hasSourceKey: boolean;
   readonly hasSourceValue: boolean;
   /**
-   * For a cogroup, the nodes of the merged streams. In windowed aggregates, each record is checked for lateness against
-   * the time of its own stream.
+   * For a cogroup, the graph nodes of the merged streams. Windowed aggregates track a separate stream time for each of
+   * these streams, to decide whether its records are late.
    */
   readonly members?: readonly Node[];
 }
@@ -48,11 +48,11 @@ export interface View {
 export interface TableParts extends Parts {
   /** For a windowed table: how long a window may still change after it has ended. */
   readonly closesAfterMs?: number;
-  /** Whether the table has a history. Such a table also passes on late changes. */
+  /** Whether the table is versioned (KIP-889). A versioned table also emits changes that arrive out of order. */
   readonly hasVersions?: boolean;
   /**
-   * Makes the table include the previous value in each change. It is called while the program is being declared.
-   * Returns false if the previous value would need a new store, but `mayKeep` forbids one.
+   * Makes the table include the previous value in each change, and returns whether it can. It cannot if that needs a
+   * new store and `mayKeep` is false. Call it while the program is being declared.
    */
   sendPrevious(mayKeep: boolean): boolean;
   view(): View;
@@ -67,8 +67,10 @@ export interface SerdeOptions<K, V> {
 export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
    * The NAME part of the store's changelog topic, `APPLICATION-NAME-changelog`. By default, NAME consists of the
-   * stream's first topic and the operator's name. A number is added if that operator is used more than once. Inserting
-   * an operator can therefore change the numbers of later stores of the same kind. Those stores then lose their state.
+   * stream's first topic and the operator's name, plus a number if that operator is used more than once.
+   *
+   * Inserting an operator into a program can therefore change the default names of later stores. A renamed store loses
+   * its state.
    */
   readonly store?: string;
 }
@@ -99,7 +101,7 @@ export function chosenSerdes({ key, value }: Pick<AnyOptions, "key" | "value">, 
   };
 }
 
-/** Casts a function that handles table changes to a `Step`. */
+/** Casts a function to a `Step`. The function receives table changes as its values. */
 export const changeStep = (
   step: (key: unknown, change: Change<unknown>, timestamp: number, headers: Parameters<Step>[3]) => void,
 ): Step => step as Step;

@@ -127,9 +127,7 @@ export interface ProcessorContext<K, V, S extends ProcessorStores = Record<never
   readonly partition: number;
 }
 
-/**
- * If `R` is a generator, this is the type of `Field` in the records that it yields. If not, it is the type `Otherwise`.
- */
+/** The type of `Field` in the records that the generator `R` yields, or `Otherwise` if `R` is not a generator. */
 export type Yielded<R, Field extends string, Otherwise> = [R] extends
   [Generator<{ readonly [Name in Field]: infer T }, unknown, never>] ? T : Otherwise;
 
@@ -148,7 +146,10 @@ export type ValueProcessor<K, V, V2, S extends ProcessorStores, R = void> = (
   },
 ) => (record: ProcessorRecord<K, V>) => R;
 
-/** Called once for each task and each look-up. Returns the function that computes the new value for each change. */
+/**
+ * Creates the function that computes the new value for each change of a table. It is called once for each task, and
+ * again for each operator that looks up rows of the resulting table.
+ */
 export type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
   context: Omit<ProcessorContext<K, V, S>, "forward">,
 ) => (record: ProcessorRecord<K, V | null>) => V2 | null;

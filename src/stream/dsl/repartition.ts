@@ -9,7 +9,7 @@ import type { StreamParts } from "./parts.ts";
 export interface RepartitionOptions {
   /** The name that the user's program gave this topic, if any. */
   readonly name?: string | undefined;
-  /** The suffix of the default topic name, appended to the stream's label. */
+  /** The last part of the default topic name. It says what the topic is for, such as "join". */
   readonly purpose: string;
   readonly partitions?: number;
   readonly partitioner?: Partitioner | undefined;

@@ -14,7 +14,7 @@ export type Step = (key: unknown, value: unknown, timestamp: number, headers: re
 /** A change of a row of a table. */
 export interface Change<V> {
   readonly next: V | null;
-  /** The previous value. It is also null when no later operator needs it. */
+  /** The previous value of the row. Null if the row is new, or if no later operator needs the previous value. */
   readonly previous: V | null;
   /**
    * Set if the change arrived out of order, after a newer change of the same row. It then affects only the row's

@@ -28,10 +28,11 @@ export class Program {
   }
 
   /**
-   * Returns the name of a store or repartition topic. This is `chosen` if the program gave a name, and otherwise the
-   * default name `usual`. A default name gets a number as a suffix from its second use on. A chosen name also uses up a
-   * number, although it gets no suffix. Otherwise naming one store would renumber the other stores, and they would lose
-   * their state.
+   * Returns the name of a store or repartition topic: `chosen` if the program gave a name, and otherwise the default
+   * name `usual`. Repeated default names are numbered: "x", "x-2", "x-3".
+   *
+   * A call with a chosen name also advances the numbering. Otherwise, naming one store would renumber the later stores,
+   * and they would lose their state.
    */
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;
@@ -50,8 +51,8 @@ const place = Symbol.for("sluice.stream.program");
 const shared = globalThis as { [place]?: Program | undefined };
 
 /**
- * Caches each declared program by its module. A runtime evaluates a module only once, so a second import would declare
- * nothing.
+ * Caches each declared program by its module. JavaScript evaluates a module only once, so importing it again would
+ * declare no operators.
  */
 const known = new WeakMap<object, Program>();
 

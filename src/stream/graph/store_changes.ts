@@ -1,6 +1,6 @@
 /**
- * The description of a store that is saved to compare two versions of a program. A store is linked to its state only by
- * its name.
+ * Describes the stores of a program, so that a new version of the program can be compared with the previous version.
+ * The comparison is needed because only the name of a store links it to its saved state.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -16,15 +16,15 @@ export interface KnownStore {
   readonly topic: string;
   readonly layout: string;
   /**
-   * A hash of the topics and functions that the store's records pass through; it distinguishes operators of the same
+   * A hash of the topics and functions upstream of the store. It distinguishes the stores of two operators of the same
    * kind.
    */
   readonly origin: string;
   /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
   readonly sources?: readonly string[];
   /**
-   * The store's generated name without its numeric suffix, which depends on the operator order. Null if the program
-   * named the store.
+   * The store's generated name without its numeric suffix. The suffix depends on the order of the operators. Null if
+   * the program named the store.
    */
   readonly family: string | null;
   /** Whether a new store is filled from the source topic of its table. */

@@ -1,4 +1,4 @@
-/** The topology of a program, for its host. Everything except `nodes` and `spec` is plain data. */
+/** The topology of a program, as seen by the code that runs it. Everything except `nodes` and `spec` is plain data. */
 
 import type { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
@@ -13,9 +13,9 @@ export interface Topology {
   readonly subtopologies: readonly Subtopology[];
   /** The global tables. Every instance reads all their partitions from the beginning, before the first task starts. */
   readonly globalTables: readonly GlobalTable[];
-  /** The holder of the schema registry. The host sets the registry before the first task starts. */
+  /** Holds the program's schema registry. The code that runs the program sets it before the first task starts. */
   readonly schemas: ProgramSchemas;
-  /** How the application serializes object keys. The host configures this before the first task starts. */
+  /** How the application serializes keys that are objects. It is configured before the first task starts. */
   readonly keyForm: KeyForm;
   /** The generated names, each paired with its base name (the name without the number). */
   readonly families: readonly (readonly [name: string, family: string])[];
@@ -49,8 +49,8 @@ export interface RepartitionTopic {
   /** The topic name, in the form `APPLICATION-NAME-repartition`. */
   readonly topic: string;
   /**
-   * The partition count of the topic. If it is null, the count comes from the subtopology that writes the topic: the
-   * largest partition count among that subtopology's sources is used.
+   * The partition count of the topic. If null, the topic gets the largest partition count among the sources of the
+   * subtopology that writes it.
    */
   readonly partitions: number | null;
   /** Set if the program supplies its own partitioner for this topic. */

@@ -27,7 +27,7 @@ import { Session, type StreamClusters } from "./session.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
-/** The instance fails if the same records cause this many group timeouts or transaction timeouts. */
+/** The instance fails after this many group timeouts or transaction timeouts that were caused by the same records. */
 const MAX_STALLS = 3;
 /**
  * The interval of the upkeep, in milliseconds. The upkeep looks for new topics that match a pattern, and deletes the
@@ -35,7 +35,10 @@ const MAX_STALLS = 3;
  */
 const UPKEEP_INTERVAL_MS = 5_000;
 
-/** The error codes that need a new session instead of a retry. The new session continues from the last commit. */
+/**
+ * The error codes that a retry of the request cannot fix. The instance instead starts a new session: it rejoins the
+ * group and continues from the last commit.
+ */
 const passingCodes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.INVALID_TXN_STATE,
@@ -91,7 +94,8 @@ export class StreamInstance {
           this.#countStall(error);
           this.#options.onState?.("recovering");
           logger.warn("resuming from the last commit after an error", { reason: messageOf(error) });
-          // Each session causes a rebalance, so the back-off is reset only after a long session.
+          // Each restart rejoins the group and causes a rebalance. So the back-off is reset only if the instance ran
+          // for a long time before it failed.
           if (clock.monotonicMs() - startMs > BACKOFF.maxMs) attempt = 1;
         }
         await within(timers, backoffMs(attempt, BACKOFF, random), this.#stopped.promise);
@@ -134,8 +138,8 @@ export class StreamInstance {
   }
 
   /**
-   * Runs one session. Resolves when the instance is stopped, or when the set of topics that match its patterns has
-   * changed.
+   * Runs one session: joins the group and processes records. Resolves when the instance is stopped, or when different
+   * topics match the program's topic patterns.
    */
   async #runSession(): Promise<void> {
     const cluster = this.#clusters.writes;
@@ -217,7 +221,7 @@ export class StreamInstance {
   }
 }
 
-/** Whether a new session may succeed after this error. */
+/** Whether the instance may recover from this error by rejoining the group and continuing from the last commit. */
 function mayPass(error: unknown): boolean {
   if (isRetriable(error) || error instanceof RegistryOutage) return true;
   // A corrupt database is removed and its stores are rebuilt, so a new session can succeed.

@@ -11,7 +11,7 @@ export interface StreamOptions {
   /** The topology to run. Its `applicationId` is also the id of the consumer group that all instances join. */
   readonly topology: Topology;
   readonly guarantee: Guarantee;
-  /** `commit.interval.ms`: with exactly-once, results become visible after this time. */
+  /** `commit.interval.ms`: the time between commits. With exactly-once, results become visible only at a commit. */
   readonly commitIntervalMs: number;
   /**
    * `errors.dead.letter.queue.topic.name`: the topic for records that fail. If it is null, a failed record ends the
@@ -71,8 +71,8 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   acceptsStateChanges: false,
   startAt: "start",
   // The transaction timeout must be longer than a rebalance, because nothing is committed during a rebalance. A
-  // rebalance can last as long as a dead member's session timeout. A long transaction timeout does not delay failover,
-  // because other instances abort a dead instance's transaction.
+  // rebalance can last as long as a dead member's session timeout.
+  // The long timeout does not delay failover, because other instances abort a dead instance's transaction.
   transactionTimeoutMs: 60_000,
   rebalanceTimeoutMs: 300_000,
   producer: {},

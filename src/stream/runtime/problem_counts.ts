@@ -1,6 +1,6 @@
 /**
- * Counts one kind of record problem (see record_problems.ts). It logs a warning for the first record, again whenever
- * the count has grown tenfold, and once more at the end.
+ * Counts one kind of record problem (see record_problems.ts). Logs a warning for the first record, whenever the count
+ * has grown tenfold, and when the instance stops.
  */
 
 import type { Logger } from "../../core/logger.ts";

@@ -9,10 +9,14 @@ import type { Input } from "./input.ts";
 import type { LocalState } from "./state/local_state.ts";
 import type { TableFill } from "./state/table_fill.ts";
 
-/** How long a task waits for more records from a source that still has unread records (`max.task.idle.ms`). */
+/**
+ * How long a task waits for a source that has records on the broker but none fetched yet (`max.task.idle.ms`). After
+ * this time, the task continues with its other sources.
+ */
 const MAX_WAIT_MS = 500;
 /**
- * The maximum number of records between two checks of the clock. After slow records, the clock is checked more often.
+ * The maximum number of records that a task processes before it checks whether its time slice is over. It checks sooner
+ * if records are slow.
  */
 const RECORDS_PER_LOOK = 64;
 
@@ -22,8 +26,8 @@ export interface RunningTaskParts {
   readonly fill: TableFill;
   readonly inputs: readonly Input[];
   /**
-   * Whether the initial offsets must be committed even if no record is processed. Otherwise the next start could begin
-   * at different offsets.
+   * Whether the initial offsets must be committed even if no record is processed. This is needed when the task starts
+   * at the end of its topics. Otherwise a restart would begin at the new end and skip records.
    */
   readonly mustCommit?: boolean;
   readonly clock: Clock;

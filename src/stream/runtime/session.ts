@@ -1,7 +1,7 @@
 /**
- * A session lasts from the time that an instance joins its group until it leaves. The session gets tasks, restores
- * their stores, processes records and commits. An error ends the session, and the next session continues from the last
- * commit.
+ * A session is one membership of an instance in its consumer group, from joining to leaving. The session gets tasks,
+ * restores their stores, processes records and commits. An error ends the session, and the next session continues from
+ * the last commit.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -44,9 +44,9 @@ const MAX_WAITING_BYTES = 524_288;
 /** The maximum number of bytes per source partition in a fetch response. */
 const FETCH_BYTES = 262_144;
 /**
- * Fetching pauses while the fetched data that waits for tasks exceeds this many bytes. The limit is low for two
- * reasons. First, the buffered records of a paused source are dropped and fetched again. Second, a task's records must
- * wait behind all records that were fetched earlier.
+ * Fetching pauses while more than this many fetched bytes have not been passed to tasks. The limit is low for two
+ * reasons. When a source is paused, its buffered records are dropped and must be fetched again. Also, new records of
+ * one task must wait until all earlier fetched records of other tasks are processed.
  */
 const MAX_FETCHED_BYTES = 1_048_576;
 const CLOSE_TIMEOUT_MS = 2_000;
@@ -315,8 +315,8 @@ export class Session {
     if (running === undefined) return;
     this.#partitioners.examine(fetched);
     running.add(fetched);
-    // Records can arrive for a restoring task, because a fetch may have been in flight when the task paused its
-    // sources.
+    // Records can arrive for a task that is still restoring its stores. A fetch may have been in flight when the task's
+    // sources were paused.
     if (!this.#tasks.isRestoring(running)) await this.#work(running);
   }
 
@@ -367,8 +367,8 @@ export class Session {
   }
 
   /**
-   * Commits before tasks are revoked, and returns whether that succeeded. If the session is closing, a failed commit is
-   * only logged, because another instance repeats the uncommitted work.
+   * Commits before tasks are revoked, and returns whether the commit succeeded. While the session is closing, a failed
+   * commit is only logged, because another instance will repeat the uncommitted work.
    */
   async #commitLast(): Promise<boolean> {
     try {
@@ -410,8 +410,8 @@ export class Session {
   }
 
   /**
-   * Periodically queries the cluster for the progress of tasks, which lets stream time advance. While the queries fail,
-   * stream time waits.
+   * Periodically reads the committed progress of tasks from the cluster, so that stream time can advance. While these
+   * requests fail, stream time does not advance.
    */
   #followTime(): void {
     if (this.#isOver) return;

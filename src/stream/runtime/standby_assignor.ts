@@ -27,15 +27,14 @@ import { partitionsOf, shapeOf, type TaskAssignorOptions, withTasks } from "./ta
 export const ACCEPTABLE_LAG = 10_000;
 
 /**
- * For each standby copy of an instance, how many records it lags behind, by task name. The value is null while the lag
- * is unknown.
+ * The lag of each standby copy of an instance, in records, by task name. The value is null while the lag is unknown.
  */
 export type Lags = Readonly<Record<string, number | null>>;
 
 /** The standby copies that the group leader assigns to an instance, as task names. */
 export interface StandbyPlan {
   readonly copies: readonly string[];
-  /** The tasks that move to the instance when their copies are up to date. */
+  /** The tasks that will move to this instance once its standby copies of them are up to date. */
   readonly moving: readonly string[];
 }
 
@@ -113,8 +112,8 @@ function tasksOf({ subtopologies }: Topology, counts: PartitionCounts): TaskToPl
 }
 
 /**
- * Represents each task that a member owns as a topic with one partition, named after the task. This lets the balancer
- * use a different set of candidate members for each task.
+ * Converts a member's subscription so that each task that it owns looks like a topic with one partition. The balancer
+ * accepts a list of candidate members per topic, so each task can then have its own candidates.
  */
 function withNames(member: AssignorMember): AssignorMember {
   const owned = new Map<string, readonly number[]>();
@@ -125,7 +124,10 @@ function withNames(member: AssignorMember): AssignorMember {
 }
 
 interface World {
-  /** The group's members in rank order. Their subscriptions list tasks instead of partitions. */
+  /**
+   * The group's members. A member's index in this list is called its rank. The subscriptions list tasks instead of
+   * partitions.
+   */
   readonly members: readonly AssignorMember[];
   readonly lags: readonly Lags[];
   readonly replicas: number;
@@ -136,7 +138,7 @@ interface Placed {
   readonly plan: { readonly copies: string[]; readonly moving: string[] };
 }
 
-/** Assigns the tasks and standby copies. Returns one entry per member, in rank order. */
+/** Assigns the tasks and standby copies. Returns one entry per member, in the order of `world.members`. */
 function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   const { members, lags, replicas } = world;
   const placed = members.map((): Placed => ({ tasks: [], plan: { copies: [], moving: [] } }));
@@ -146,8 +148,9 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
   for (const { name, hasStores } of tasks) {
     const { former, next } = now.get(name)!;
     const isFree = former === NOBODY || former === next;
-    // Assigns a task only if no other member still owns it. If another member owns it, that member must release the
-    // task first, and keeps a standby copy. Existing copies also stay until the next rebalance.
+    // Assigns a task only if no other member still owns it. Otherwise the old owner must release the task first, and a
+    // later rebalance assigns it. Until then, the old owner keeps a standby copy, and the task's existing standby
+    // copies stay where they are.
     if (isFree) placed[next]!.tasks.push(name);
     if (!hasStores) continue;
     const target = later.get(name)!.next;
@@ -169,8 +172,8 @@ function placeTasks(tasks: readonly TaskToPlace[], world: World): Placed[] {
 }
 
 /**
- * Returns the ranks of the members that may run a stateful task: its owner and the members with an up-to-date standby
- * copy. If there are none, returns the members with the lowest lag.
+ * Returns the indexes of the members that may run a stateful task: its owner, and the members with an up-to-date
+ * standby copy. If there are none, returns the members with the lowest lag.
  */
 function ranksWithState(name: string, { members, lags }: World): readonly number[] {
   const ranks = members.map((_, rank) => rank);
@@ -182,7 +185,7 @@ function ranksWithState(name: string, { members, lags }: World): readonly number
   return least === Infinity ? ranks : ranks.filter((rank) => lags[rank]![name] === least);
 }
 
-/** The ranks of the former and the next owner, by task. */
+/** For each task, the member indexes of its previous owner and its next owner. */
 type Owners = ReadonlyMap<string, { readonly former: number; readonly next: number }>;
 
 function isLevel(owners: Owners, memberCount: number): boolean {

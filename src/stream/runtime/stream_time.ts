@@ -1,12 +1,14 @@
 /**
  * Advances the stream time of tasks in cases where their own records do not advance it.
  *
- * After a repartition, time follows the slowest upstream task that is not idle. Tasks commit their time with their
- * offsets, after their records are stored. So this code reads the committed times first, and then the end offsets of
- * the repartition topics. All records from before those times lie below those offsets, whichever instance wrote them.
- * Once a task has read up to the offsets, it therefore has all these records.
+ * A task that reads a repartition topic must not advance its time past the slowest upstream task that is not idle. That
+ * limit is found in three steps:
+ * 1. Read the stream times that the upstream tasks have committed with their offsets.
+ * 2. Read the end offsets of the repartition topics. A task commits only after its output is stored, so all output from
+ * before the committed times is below these offsets.
+ * 3. Apply the limit once the downstream task has read up to these offsets.
  *
- * If an idle timeout is set, a task whose topics receive no records follows the wall clock.
+ * If an idle timeout is set and a task's topics receive no records, the task's time follows the wall clock.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -20,13 +22,13 @@ import type { RunningTask } from "./running_task.ts";
 import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
 /**
- * How far the time of an idle task lags behind the other tasks, in milliseconds. A task is idle when it has read all
- * its records.
+ * An idle upstream task (one that has read all its records) must not block stream time. It is assumed to have the
+ * largest timestamp that any upstream task had this many milliseconds ago.
  */
 const IDLE_MS = 1_000;
 /**
- * The maximum number of queued time limits per task. Each limit comes with end offsets, and stays queued until the task
- * has read up to them.
+ * The maximum number of pending updates to a task's limit on stream time. An update is pending until the task has read
+ * up to the end offsets that belong to the update.
  */
 const MAX_WAITING = 1_000;
 
@@ -49,8 +51,8 @@ interface Progress {
 }
 
 /**
- * Returns the time up to which all `tasks` have written their records. An idle task is treated as having reached the
- * time `idleMs`.
+ * Returns the stream time up to which all `tasks` have written their output. A task without unread records is assumed
+ * to have reached the timestamp `idleMs`.
  */
 function limitOf(tasks: readonly Progress[], idleMs: number): number {
   const times = tasks.map(({ isBehind, timeMs, limitMs }) =>
@@ -126,7 +128,8 @@ export class StreamTime {
     const { waiting, quiet, clockMs } = followed;
     const isRead = (ends: ReadonlyMap<string, number>) =>
       running.inputs.every(({ topic, offset }) => !this.#internal.has(topic) || offset >= ends.get(topic)!);
-    // Waits until asynchronous steps are done, because their results may have timestamps before the limit.
+    // Does not advance the time while asynchronous steps are running, because their results may have earlier
+    // timestamps.
     if (!running.task.work.isIdle) return;
     while (waiting.length > 0 && isRead(waiting[0]!.ends)) {
       running.task.raiseTimeLimit(waiting.shift()!.limitMs);
@@ -157,8 +160,8 @@ export class StreamTime {
     const timeMs = running.task.streamTimeMs;
     const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
       running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
-    // Progress of upstream tasks also restarts the idle timeout. Those tasks may be processing a backlog whose current
-    // records all go to other partitions.
+    // Progress of upstream tasks also restarts the idle timeout. They may be processing a backlog, and only happen to
+    // send no records to this task's partition at the moment.
     const stamp = before.map(({ latestMs }) => latestMs).join();
     if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
       followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };
@@ -199,7 +202,7 @@ export class StreamTime {
     const ends = await findOffsets(cluster, read, { timestamp: LATEST, isolation: "read_committed" });
     const endOf = new Map(read.map((place, index) => [place, ends[index]!]));
     const unread = read.filter((place) => offsetOf(place) < endOf.get(place)!);
-    // Checks the start offsets, because retention may have deleted all unread records.
+    // Also checks the start offsets. If retention has deleted all unread records, the task is not behind.
     const starts = await findOffsets(cluster, unread, { timestamp: EARLIEST });
     const behind = new Set(unread.filter((place, index) => starts[index]! < endOf.get(place)!));
     return [...Map.groupBy(places, ({ partition }) => partition).values()].map((ofTask) => {

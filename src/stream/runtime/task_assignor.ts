@@ -20,8 +20,8 @@ import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition
  * application id.
  */
 export function shapeOf({ subtopologies }: Topology): string {
-  // For a table that is read from a topic, hashes the source topic instead of the changelog. This keeps the hash equal
-  // to that of earlier releases, which allows a rolling upgrade.
+  // For a table that is read from a topic, the hash uses the source topic instead of the changelog. Earlier releases of
+  // Sluice did so, and a rolling upgrade needs the same hash in all releases.
   const shape = subtopologies.map(({ sources, patterns, stores }) => [
     patterns.length === 0 ? sources : patterns.map(String),
     stores.map(({ spec: { source }, changelog: { topic, ...rest } }) => ({

@@ -125,8 +125,8 @@ export class Tasks {
         standbys.keep(running.name, running.local);
       }
     }
-    // Calls `onTasks` only if tasks were removed. Otherwise a program that never started a task would appear to be
-    // running.
+    // Calls `onTasks` only if tasks were removed. The call would otherwise make a program appear to be running although
+    // it never started a task.
     if (gone.length > 0) this.#tell();
   }
 
@@ -184,8 +184,8 @@ export class Tasks {
   }
 
   /**
-   * Creates the inputs of a task. Looks up end offsets only if the task has several sources, because only such a task
-   * waits for a source that is behind.
+   * Creates the inputs of a task. Looks up end offsets only if the task has several sources. Such a task needs them to
+   * merge its sources in timestamp order.
    */
   async #inputsOf(places: readonly TopicPartition[]): Promise<Input[]> {
     const { clusters, consumer } = this.#parts;
@@ -283,7 +283,8 @@ export class Tasks {
 }
 
 /**
- * The error for a task whose partitions change while it runs: the next session starts the task with all its partitions.
+ * Creates the error for a task whose partitions changed while it was running. The instance then rejoins the group, and
+ * starts the task again with all its partitions.
  */
 function changedTask(name: string, reason: string): BrokerError {
   return new BrokerError(`task ${name}`, ErrorCode.REBALANCE_IN_PROGRESS, reason);

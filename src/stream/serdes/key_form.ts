@@ -15,15 +15,15 @@ export function asJson(key: unknown): unknown {
 
 export class KeyForm {
   /**
-   * Whether the properties of object keys are sorted by name. An application that started without sorting must never
-   * sort, because its existing rows are partitioned by the unsorted keys.
+   * Whether the properties of object keys are sorted by name. If an application first ran without sorting, sorting must
+   * stay off. Sorting would change the bytes of keys, and so the partitions of existing rows.
    */
   isSorted = true;
   /** Called once, when sorting is off and the properties of a key have appeared in two different orders. */
   onTwoOrders: (key: string) => void = () => {};
   /**
-   * The first property order seen for each set of property names. The map key is the sorted names. The whole map
-   * becomes null once any set has appeared in a second order.
+   * Maps each sorted list of property names to the order in which those properties were first seen. Null after a key
+   * with a different order was found, because no more checks are needed.
    */
   #orders: Map<string, string> | null = new Map();
 

@@ -29,8 +29,8 @@ export interface SchemaRegistry {
 }
 
 /**
- * The schema registry of a program, which the host sets. While the registry is null, schema serdes read and write plain
- * JSON.
+ * Holds the schema registry of a program. The code that runs the program sets it. While the registry is null, schema
+ * serdes read and write plain JSON.
  */
 export interface ProgramSchemas {
   registry: SchemaRegistry | null;
@@ -74,8 +74,8 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
     const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      // A missing schema ends the task if the subject is fixed. If each record selects its own topic, only this record
-      // fails, because its topic may simply be wrong.
+      // If all records use the same subject, a missing schema ends the task. If the subject depends on a topic that is
+      // chosen per record, only this record fails, because the chosen topic may be wrong.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
           'FILE"',

@@ -130,7 +130,7 @@ const bigintJsonSerde: Serde<unknown> = {
   inner: jsonSerde,
 };
 
-/** JSON for stores and internal topics, extended so that values of non-JSON types also come back unchanged. */
+/** The JSON serde for stores and internal topics. It also preserves types that JSON lacks, such as Date and Map. */
 export const storedSerde: Serde<unknown> = {
   serialize: (value) =>
     (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value)),
@@ -144,8 +144,9 @@ export const textSerde: Serde<string> = {
 };
 
 /**
- * The default serde for values that a program derives from text. It writes strings and bytes unchanged, and other types
- * as JSON. A reader cannot tell these forms apart, so stores and internal topics always use JSON instead.
+ * The default serde for an operator's results if its input is not JSON. It writes strings and bytes unchanged, and
+ * other types as JSON. The original type cannot be recovered from these bytes, so stores and internal topics use JSON
+ * for all types instead.
  */
 export const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
@@ -268,7 +269,7 @@ export function partitionKeyOf(serde: AnySerde, key: unknown, topic: string): Ui
   return serde.partitionKey?.(key, topic) ?? serde.serialize(key, topic);
 }
 
-/** The serde for values that a program derives from values of `serde`. */
+/** Returns the default serde for an operator's results, if the operator's input uses `serde`. */
 export function serdeAfter(serde: AnySerde): AnySerde {
   return serde === jsonSerde || serde === bigintJsonSerde ? serde : plainSerde;
 }

@@ -1,7 +1,6 @@
 /**
- * Allocates byte arrays for keys and values. Small arrays are views of a larger buffer, because the allocation of a
- * small buffer takes much longer than writing its bytes. No part of the large buffer is reused, so callers may keep the
- * arrays.
+ * Allocates byte arrays for keys and values. Small arrays are views of a shared large buffer, because allocating a
+ * small buffer takes much longer than filling it. The shared buffer is never reused, so callers may keep the arrays.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -67,8 +66,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const DECODED_BYTES = 12;
 
 /**
- * Like `decodeUtf8`, but for keys and values. `decodeUtf8` is optimized for strings that repeat, such as names; keys
- * and values do not repeat.
+ * Decodes a key or value from UTF-8. `decodeUtf8` is optimized for strings that repeat, such as names, so it is a poor
+ * fit for keys and values.
  */
 export function textOfBytes(bytes: Uint8Array): string {
   return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);

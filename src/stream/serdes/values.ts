@@ -22,7 +22,7 @@ const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "B
 
 type Fields = Record<string, unknown>;
 
-/** The name of a built-in type. Also works for objects from another realm, such as those that Jest creates. */
+/** Returns the name of a value's built-in type. Also works for objects from another JavaScript realm, as in Jest. */
 export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
 
 /** Whether an object has only fields: a literal, or an instance of a class without methods. */
@@ -70,7 +70,7 @@ function typed(value: unknown, depth: number): unknown {
   if (typeof value === "number") return Number.isFinite(value) ? value : ["number", String(value)];
   if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
   if (typeof value !== "object") throw new UsageError(`a ${typeof value} cannot be stored`);
-  // `isJson` throws here, because the value is nested too deeply.
+  // If the value is nested too deeply, calls `isJson` only to throw its error for that case.
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
   const inner = (one: unknown) => typed(one, depth + 1);

@@ -29,8 +29,8 @@ export function firstOf<A>(initial: A | undefined): (() => A) | null {
 }
 
 /**
- * Checks that the initializer of `aggregate` is a function. Users may pass a plain value by mistake, because `reduce`
- * takes one.
+ * Checks that the initializer of `aggregate` is a function. Users may pass an initial value by mistake, because
+ * `reduce` accepts an initial value.
  */
 export function checkedInitializer<A>(initializer: () => A): () => A {
   if (typeof initializer === "function") return initializer;
@@ -38,8 +38,8 @@ export function checkedInitializer<A>(initializer: () => A): () => A {
 }
 
 /**
- * Checks and returns the result of an aggregator, subtractor or merger. For undefined, warns and returns null, because
- * the user's function most likely lacks a `return`.
+ * Checks and returns the result of an aggregator, subtractor or merger. If the result is undefined, warns and returns
+ * null, because the user's function most likely lacks a `return`.
  */
 export function checkedAggregate(task: TaskParts, result: unknown): unknown {
   if (result === undefined) task.warn(NO_AGGREGATE);

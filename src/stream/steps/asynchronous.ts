@@ -1,6 +1,6 @@
 /**
- * The options of asynchronous steps, such as calls to a service. Several records are in progress at a time, and their
- * results are passed on in arrival order.
+ * Asynchronous steps, such as calls to a service. Several records are in progress at a time, and their results are
+ * passed on in the order in which the records arrived.
  */
 
 import { Deque } from "../../core/collections/deque.ts";

@@ -19,7 +19,9 @@ export interface Suppressed {
   readonly emitsEarly: boolean;
 }
 
-/** The held change of a key: the new value, the old value, and the value that was last passed on. */
+/**
+ * The suppressed change of a key, as a list: the new value, the previous value, and the value that was last emitted.
+ */
 type Held = readonly unknown[];
 
 export interface SuppressState {
@@ -35,7 +37,8 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
   const release = (key: unknown, { time, value, timestamp }: TimeRow<Held>) => {
     held.put(key, { time, value: null, timestamp });
     const [now, previous] = value;
-    // Skips a window that was removed before it closed, because no result was ever passed on for it.
+    // If only final results are emitted, skips the tombstone of a removed window. No result was ever emitted for that
+    // window.
     if (now !== null || !isFinal) each(key, { next: now, previous }, timestamp, []);
   };
   const releaseDue = observed.onAdvance = () => {

@@ -16,8 +16,8 @@ type Versions = VersionedStore<unknown, unknown>;
 export type TableStore = StoreSpec<KeyValueStore<unknown, unknown> | Versions>;
 
 /**
- * The settings of a table's step. They are mutable, because operators that are declared later may need a store or the
- * previous values.
+ * The settings of a table's step. They are mutable, because an operator that is declared later may require this table
+ * to have a store or to send previous values.
  */
 export interface TableState {
   store: TableStore | null;
@@ -89,8 +89,8 @@ export function passMade<T>(make: () => T | null, pass: (made: T | null) => void
 }
 
 /**
- * Recomputes the previous value of a row with `make`. Returns null if `make` throws. In that case `make` must also have
- * thrown when it first saw this value, and the row was removed then.
+ * Recomputes the previous value of a derived row with `make`. Returns null if `make` throws. Null is correct, because
+ * `make` also threw when it first processed that value, which removed the derived row.
  */
 export function madeBefore<T>(make: () => T | null): T | null {
   try {
@@ -122,8 +122,8 @@ export const deriving = (state: TableState, { open, isFilter }: Derivation): Mak
         : rows.get(key)?.value ?? null;
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
-      // Keeps the "late" flag only if this step has no store. If the step has a store, that store keeps no history.
-      // Even a late change then becomes the current value.
+      // Keeps the `isLate` flag only if this step has no store. The store of a derived table is not versioned, so even
+      // a late change becomes its current value.
       const isLate = rows === null && change.isLate === true;
       next(key, changeOf(value, previous, isLate), timestamp, headers);
     });

@@ -12,8 +12,8 @@ import { typeOf } from "../serdes/values.ts";
 import { whenReady } from "./when_ready.ts";
 
 /**
- * Validates a topic name, and throws if it is invalid. The cluster would reject the name too, but by then the error
- * could not be traced to its record.
+ * Validates a topic name, and throws if it is invalid. The broker would reject the name too, but its error would arrive
+ * too late to tell which record caused it.
  */
 export function checkedTopic(name: string): string {
   const problem = typeof name === "string" ? topicNameProblem(name) : `invalid topic name ${name}`;
@@ -56,8 +56,8 @@ export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
     const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
     if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
     const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
-    // A tombstone does not advance stream time. It has no value from which to extract an event time. Using its write
-    // time instead would close windows too early.
+    // A tombstone does not advance stream time, because it has no value from which to extract an event time. The
+    // tombstone's own timestamp may be much later than the event times, and would close windows too early.
     if (value !== null) task.see(timestamp);
     next(key, value, value === null ? Math.max(0, task.streamTimeMs) : timestamp, headers);
   };
@@ -102,13 +102,13 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  // The schema headers to drop. If the key or value has changed, its schema header still describes the source record's
-  // bytes and would be wrong.
+  // The schema id headers to drop. If the key or value has changed, its header still names the schema of the source
+  // record, which would be wrong.
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
-  // Tracks the latest timestamp sent, because downstream tasks must advance their time to it. This timestamp can be
-  // later than this task's own time, if a processor has chosen it.
+  // Tracks the largest timestamp sent to a repartition topic, because the stream time of downstream tasks must be able
+  // to reach it. It can exceed this task's stream time if a processor sets its own timestamps.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);

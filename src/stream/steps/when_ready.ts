@@ -1,4 +1,4 @@
-/** A queued record. It waits until its step has loaded something that it needs, such as the record's schema. */
+/** Delays the records of a step until something that they need has been loaded, such as their schema. */
 
 import { Deque } from "../../core/collections/deque.ts";
 import type { Step } from "../graph/node.ts";

@@ -16,7 +16,7 @@ export interface StoreParts {
   changed(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
   /** Throws when a row is too large for the changelog. */
   checkSize(id: string, held: Held | null): void;
-  /** Returns the limit on stream time. A store must not use a later time to expire rows. */
+  /** Returns the upper limit on the task's stream time. When a store expires rows, it must not assume a later time. */
   timeLimitMs(): number;
   readonly keyForm: KeyForm;
 }

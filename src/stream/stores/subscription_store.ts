@@ -34,7 +34,7 @@ export class SubscriptionStore implements Store {
   constructor({ name, foreignKeySerde, keySerde }: SubscriptionOptions, parts: StoreParts) {
     this.#foreignKeys = new KeyCodec(foreignKeySerde, name, parts.keyForm);
     this.#keys = new KeyCodec(keySerde, name, parts.keyForm);
-    // Builds the changelog key by moving the foreign key's length from the start of the row id to the end.
+    // A row id starts with the length of the foreign key. In the changelog key, that length is at the end instead.
     this.#rows = parts.rows((id) => bytesOfId(id.slice(PREFIX_LENGTH) + id.slice(0, PREFIX_LENGTH)));
   }
 

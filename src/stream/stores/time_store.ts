@@ -1,7 +1,6 @@
 /**
  * A store whose rows have a key and a time. The time is a window's start, a session's end, or the timestamp of a record
- * that waits for a join. Rows expire as stream time advances. They expire at exactly the time at which Kafka Streams
- * would hide them.
+ * that waits for a join. Rows expire as stream time advances, at exactly the same time as in Kafka Streams.
  */
 
 import { UsageError } from "../../core/errors.ts";
@@ -157,7 +156,7 @@ export class TimeStore<K, V> implements Store {
     if (keyBytes < 0) throw new UsageError(`a key of ${key.length} bytes has no window`);
     const view = new DataView(key.buffer, key.byteOffset + keyBytes);
     const time = Number(view.getBigInt64(0));
-    // Rejects a time above the safe range, because it would expire all other rows.
+    // Rejects a negative time, and a time above `MAX_SAFE_INTEGER`. Such a large time would make all other rows expire.
     if (time < 0 || time > Number.MAX_SAFE_INTEGER) {
       throw new UsageError(`invalid timestamp ${time} in a window key`);
     }
@@ -176,8 +175,9 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The earliest time for which rows are still stored. As in Kafka Streams, expired sessions are dropped in large time
-   * steps. An expired session that is not dropped yet accepts no records, but is still emitted when it closes.
+   * The earliest time for which rows are still stored. As in Kafka Streams, expired sessions are not deleted
+   * immediately, but in segments of at least one minute. Until an expired session is deleted, it accepts no records,
+   * but its final result can still be emitted.
    */
   get #firstHeld(): number {
     const { retentionMs, secondBytes } = this.#options;
@@ -210,8 +210,8 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * Updates `firstMs` to the time of the earliest row. With this value, most records can skip the scan for rows to
-   * close or remove.
+   * Sets `firstMs` to the time of the earliest row. While that row is not due to close or expire, no scan for such rows
+   * is needed.
    */
   #findFirst(): void {
     const [first] = this.#times.range(idOfNumber(this.#totals.firstMs), null);

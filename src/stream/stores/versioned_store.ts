@@ -32,8 +32,8 @@ interface Version {
 }
 
 /**
- * A special cell timestamp that marks a version as a removal. The cell's timestamp field is free for this, because the
- * version's real time is in its id.
+ * A special value of a cell's `timestamp` that marks the version as a removal. The field is otherwise unused here,
+ * because the version's time is part of its row id.
  */
 const REMOVAL = -1;
 
@@ -71,7 +71,7 @@ export class VersionedStore<K, V> implements Store {
   get(key: K, asOfMs = Infinity): Timed<V> | null {
     const keyId = this.keys.idOf(key);
     let [version] = this.#until(keyId, Infinity);
-    // Checks the history limit only if an older version is needed, because the latest value of a key never expires.
+    // The latest value of a key never expires. So the history retention is checked only if an older version is needed.
     if (version !== undefined && version.timestamp > asOfMs) {
       if (asOfMs < Math.max(0, this.#earliestMs)) return null;
       [version] = this.#until(keyId, asOfMs);
@@ -104,8 +104,8 @@ export class VersionedStore<K, V> implements Store {
   }
 
   /**
-   * Writes a version to the changelog at once. It does not collect and merge changes until the next commit, because the
-   * changelog needs every version.
+   * Writes a version to the changelog immediately. Other stores write only the last change of a key before each commit,
+   * but this changelog needs every version.
    */
   #log(keyId: string, { held, timestamp }: Omit<Version, "id">): void {
     this.#parts.changed(bytesOfId(keyId), held === null ? null : bytesOfHeld(held), timestamp);

@@ -35,17 +35,18 @@ function marksIn(text: string): [name: string, ms: number][] {
 
 /**
  * The marks of a task: named times, such as its stream time, that must survive a restart. They are committed as offset
- * metadata. If that text is too long, the marks of each store go to the store's changelog instead.
+ * metadata. If they exceed the size limit of that metadata, each store's marks are written to the store's changelog
+ * instead.
  */
 export class Marks {
   readonly #marks = new Map<string, Mark>();
   readonly #stores: ReadonlySet<string>;
   /**
-   * The names of the marks that were loaded from offset metadata. They are newer than the values in changelogs, and
-   * take precedence.
+   * The names of the marks (saved times) that were loaded from offset metadata. These values are newer than those in
+   * the changelogs, so changelog records do not overwrite them.
    */
   readonly #committed = new Set<string>();
-  /** The marks that were last written to the changelog of each store. */
+  /** For each store, the marks (saved times) that were last written to its changelog. */
   readonly #logged = new Map<string, string>();
 
   constructor(stores: ReadonlySet<string>) {
@@ -77,8 +78,8 @@ export class Marks {
   }
 
   /**
-   * Yields a changelog record for each store whose marks have changed since the last call. This happens only if the
-   * marks do not fit into {@link text}.
+   * Yields a changelog record for each store whose marks (saved times) have changed since the last call. Yields nothing
+   * if all marks fit into the offset metadata.
    */
   *changes(): Generator<readonly [store: string, key: Uint8Array, value: Uint8Array]> {
     if (textOf(this.#marks).length <= MAX_TEXT_LENGTH) return;

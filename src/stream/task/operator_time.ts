@@ -1,4 +1,7 @@
-/** The stream time of an operator: the largest timestamp that it has seen, but no later than its task's limit. */
+/**
+ * The stream time of an operator: the largest timestamp that it has seen. Upstream tasks may put an upper limit on this
+ * time.
+ */
 
 import type { Mark } from "./task_parts.ts";
 
@@ -32,8 +35,8 @@ export class OperatorTime {
   }
 
   /**
-   * Advances the time after the task's time limit was raised. The new time is the largest timestamp seen, capped at
-   * that limit. In any case, the new time is at least `leastMs`.
+   * Advances the operator's time after the task's limit on stream time was raised. The new time is the largest
+   * timestamp seen, capped at that limit. If `leastMs` is later than that, the new time is `leastMs`.
    */
   catchUp(leastMs: number): void {
     const ms = Math.max(leastMs, Math.min(this.#seen.ms, this.#limit.ms));

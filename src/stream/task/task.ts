@@ -103,7 +103,7 @@ export class Task implements TaskParts {
   readonly #host: TaskHost;
   readonly #state: TaskState;
   readonly #time: OperatorTime;
-  /** The stream times of the operators, by name. Downstream operators come before their upstream operators. */
+  /** The stream times of the operators, by name. The map is ordered from downstream to upstream. */
   readonly #times = new Map<string, OperatorTime>();
   /** The topics that only the application reads. */
   readonly #internal: ReadonlySet<string>;
@@ -186,7 +186,7 @@ export class Task implements TaskParts {
     this.#catchUp(-1);
   }
 
-  /** Sets the time of all operators forward without a record, because the topics are quiet. */
+  /** Advances the stream time of all operators to `timeMs` without a record. Used when the source topics are idle. */
   advanceTo(timeMs: number): void {
     if (this.#state.isTimeHeld) this.mark("limit").ms = Math.max(this.#state.timeLimitMs, timeMs);
     this.#catchUp(timeMs);
@@ -302,8 +302,8 @@ export class Task implements TaskParts {
     const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
       one.includes(topic)
     );
-    // Normalizes keys only if this topic is internal and is joined only with internal topics. In an external topic, the
-    // producers determine a key's bytes, and therefore its partition.
+    // Normalizes keys only if this topic and all topics joined with it are internal. The keys of an external topic are
+    // not normalized, so a normalized key could go to a different partition than its match.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
     if (isOwn) return (key) => keyInForm(keyForm, serde, key);
     return isOfJson(serde) ? asJson : (key) => key;
@@ -357,8 +357,8 @@ export class Task implements TaskParts {
   }
 
   #failed(error: unknown): void {
-    // If the task has already ended, rethrows that error without reporting it again. The error passes through here once
-    // for each upstream step.
+    // If an error has already ended the task, rethrows that error without reporting it again. Each upstream step
+    // catches the same error and calls this method.
     if (this.#end !== null) throw this.#end.error;
     try {
       if (endsTask(error)) throw error;

@@ -1,4 +1,4 @@
-/** Errors that end the task instead of failing a single record. The record is not skipped. */
+/** Errors that end the whole task. Unlike other errors, they never cause the current record to be skipped. */
 
 import { DatabaseError } from "../../platform/database.ts";
 

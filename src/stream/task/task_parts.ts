@@ -46,11 +46,13 @@ export interface TaskParts {
   /** Returns a function that converts a key to the form in which it is written to a topic. */
   keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown;
   /**
-   * Starts the timeout of an asynchronous step. It lasts `timeoutMs`, or the host's step timeout if that is shorter.
+   * Starts the timeout of an asynchronous step. The timeout is the shorter of `timeoutMs` and the host's
+   * `stepTimeoutMs`.
    */
   limitStep(timeoutMs: number | null, onTimeout: (timeoutMs: number) => void): { cancel(): void } | undefined;
   /**
-   * Calls `act` with the time whenever the time has advanced by `everyMs`; returns a function that cancels the timer.
+   * Calls `act` with the current time every `everyMs`, in stream time or wall-clock time. Returns a function that
+   * cancels the timer.
    */
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   send(topic: string, record: SinkRecord): void;

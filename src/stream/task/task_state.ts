@@ -1,6 +1,6 @@
 /**
- * The state of a task: its stores and its saved times (`Marks`). A standby copy holds the same state, but runs no task.
- * It updates the state from the changelogs.
+ * The state of a task: its stores and its saved times (`Marks`). A standby copy holds the same state, but updates it
+ * from the changelogs instead of processing records.
  */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -30,7 +30,7 @@ export interface StateOptions {
   readonly maxRowBytes?: (topic: string) => number;
 }
 
-/** The state that a database must hold besides the rows. */
+/** The state of a task that is saved in its database in addition to the rows. */
 export interface StateSummary {
   readonly totals: Readonly<Record<string, object>>;
   readonly marks: Readonly<Record<string, string>>;
@@ -96,7 +96,7 @@ export class TaskState {
    * contain it.
    */
   takeOver(store: string, { key, value, timestamp }: Row): void {
-    // Skips records that a task rejects, because they changed no row when they were processed.
+    // Skips a record without a key or a valid timestamp. The task did not apply it to the table either.
     if (key === null || Number(timestamp) < 0) return;
     try {
       (this.#stores.get(store) as KeyValueStore<unknown, unknown>).takeOver(key, value, Number(timestamp));
@@ -105,7 +105,10 @@ export class TaskState {
     }
   }
 
-  /** Writes the changed rows to the changelogs, together with the marks that do not fit into the offset metadata. */
+  /**
+   * Writes the changed rows to the changelogs. Also writes the task's saved times (`Marks`) if they do not fit into the
+   * offset metadata.
+   */
   log(nowMs: number): void {
     for (const rows of this.#rows.values()) rows.log();
     for (const [store, key, value] of this.marks.changes()) {

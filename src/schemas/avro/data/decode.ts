@@ -93,7 +93,7 @@ function integerCopier(type: PrimitiveType): Copy {
   };
 }
 
-/** Returns the decoder for a `bytes` or `fixed` type. A plain byte becomes one character, as in Avro's JSON. */
+/** Returns the decoder for `bytes` or `fixed`. Without a logical type, each byte becomes one JSON character. */
 function bytesCopier(type: PrimitiveType | FixedType): Copy {
   const readable = readableBytes(type);
   return (reader, output) => {

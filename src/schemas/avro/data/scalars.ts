@@ -61,8 +61,8 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
 }
 
 /**
- * Detects an ambiguous string for a decimal. A string can be read as digits, or as one byte per character (Avro's JSON
- * encoding). Returns both values for an ambiguous string, and null for any other.
+ * A JSON string for a decimal can be read as digits, or as one byte per character (Avro's JSON encoding). Returns both
+ * values if both readings are valid and differ. Otherwise returns null.
  */
 export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
@@ -76,7 +76,7 @@ export function bothReadings(type: ScalarType, value: unknown): readonly [string
 /** Returns the number with the fewest digits that rounds to the same 32-bit float. */
 export function shortestFloat(float: number): number {
   if (float === 0) return float;
-  // The search can start at 6 digits: a float has at least that precision, and trailing zeros are not printed.
+  // Starts at 6 digits. Shorter results are still found, because `Number` drops trailing zeros.
   for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(float.toPrecision(digits));
     if (Math.fround(short) === float) return short;

@@ -1,4 +1,4 @@
-/** Compares `allOf`, `anyOf` and `oneOf`. Each part must match a different part of the other schema, in any order. */
+/** Compares `allOf`, `anyOf` and `oneOf`. Subschemas are matched in any order, and each is used only once. */
 
 import type { Subschema } from "../unify.ts";
 import { type Compare, finding, type Findings, NOTHING } from "./finding.ts";
@@ -25,7 +25,7 @@ export function compareCombined(writer: Combined, reader: Combined, compare: Com
   ];
 }
 
-/** Reports changes inside `allOf`, for example changed values in a schema that has both a type and an `enum`. */
+/** Compares the parts of two `allOf` schemas by position. A schema with a type and an `enum` is such an `allOf`. */
 function compareInOrder(writer: Combined, reader: Combined, compare: Compare): Findings {
   if (writer.criterion !== "allOf" || writer.parts.length !== reader.parts.length) return NOTHING;
   return writer.parts.flatMap((part, index) => compare(part, reader.parts[index]!));

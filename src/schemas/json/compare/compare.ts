@@ -31,7 +31,7 @@ class Comparison {
   readonly #reader: Shapes;
   /** The comparison in the opposite direction, for `not`. */
   #opposite: Comparison | null;
-  /** Caches the findings for each pair. A pair in progress has no findings yet, which stops endless recursion. */
+  /** Caches the findings for each pair of schemas. An unfinished pair counts as compatible, which ends recursion. */
   #known = new Pairs<Findings>();
   readonly #later = new Pairs<Later>();
   readonly #putOff: Later[] = [];
@@ -44,8 +44,8 @@ class Comparison {
   }
 
   /**
-   * Postpones deeply nested pairs, because references in large schemas could overflow the call stack. A postponed pair
-   * counts as compatible at first. If it turns out to be incompatible, everything is compared again.
+   * Compares two schemas. Deeply nested subschemas are compared later, to avoid a stack overflow, and count as
+   * compatible until then. If they turn out to be incompatible, the whole comparison is repeated.
    */
   compareAll(writer: Subschema, reader: Subschema): Findings {
     for (;;) {

@@ -1,7 +1,7 @@
 /**
- * Compares the members of two schemas: object properties or array items. A schema lists some members by name or index,
- * and has a fallback schema for all others. So both the reader and the writer have a schema for every member. The rule
- * for a member depends on whether the reader, the writer or both list it.
+ * Compares the members of two schemas: object properties or array items. A schema lists some members by name or index.
+ * All other members use a fallback schema, such as `additionalProperties`. The reported rule depends on whether a
+ * member is listed by the reader, by the writer, or by both.
  */
 
 import type { Subschema } from "../unify.ts";
@@ -27,7 +27,7 @@ export function compareMembers(
     const isKept = writer.named.has(name) && reader.named.has(name);
     if (isKept || found.length === 0) return below(name, found);
     const isAdded = reader.named.has(name);
-    // The schema that does not list this member uses its fallback, which allows anything, nothing, or a certain schema.
+    // Only one schema lists this member. The other schema applies its fallback, such as `additionalProperties`.
     const inItsPlace = isAdded ? before : after;
     if (typeof inItsPlace === "boolean") {
       return finding(`${noun}_${isAdded ? "ADDED_TO_OPEN" : "REMOVED_FROM_CLOSED"}_CONTENT_MODEL`, name);

@@ -63,7 +63,7 @@ function textOf(
   return `${parts.join(" { ")}: ${identifierValue}${" }".repeat(parts.length - 1)}`;
 }
 
-/** Returns a copy of a schema without the text form of its options. Other programs expect descriptors like this. */
+/** Returns a copy of a schema with its options as descriptor fields instead of text, as other programs expect. */
 export function withMeaning(file: FileDescriptorProto, declared: Registry): FileDescriptorProto {
   const copy = clone(FileDescriptorProtoSchema, file);
   for (const { of } of holdersIn(copy)) setOptions(of, of.options?.uninterpretedOption ?? []);

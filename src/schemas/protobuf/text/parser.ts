@@ -115,8 +115,8 @@ class Parser {
   #messageBody(message: DescriptorProto, depth: number): void {
     const tokens = this.#tokens;
     if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
-    // Collects generated messages (map entries and groups) separately and appends them last, because clients refer to
-    // nested messages by index.
+    // Map entries and groups generate nested messages. These are appended after the declared messages, because the
+    // order determines the message indexes that clients use.
     const place: Place = { fields: message.field, messages: [] };
     const scope = { ...place, types: message.nestedType, enums: message.enumType, fields: message.extension };
     const options = this.#block(() => {

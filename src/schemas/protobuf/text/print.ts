@@ -130,8 +130,8 @@ const VISIBILITIES = ["", "local ", "export "];
 type Inline = ReadonlyMap<string, DescriptorProto>;
 
 /**
- * Finds the messages to print as part of their field: groups and map entries. A map entry that precedes an ordinary
- * message is printed separately. Moving it would change the message indexes, because clients also count map entries.
+ * Finds the groups and map entries to print inline with their field. A map entry that precedes an ordinary message is
+ * printed separately. Inlining would move it to the end, and so change the message indexes that clients use.
  */
 function inlineMessages(
   messages: readonly DescriptorProto[],

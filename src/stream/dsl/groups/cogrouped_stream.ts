@@ -55,7 +55,7 @@ export class CogroupedStream<K, A> {
 
   /**
    * Merges the cogrouped streams into one, and tags each value with the index of its stream. With `hasNulls`, null
-   * values are tagged too, because windowed aggregates include them.
+   * values are tagged too. Windowed aggregates need this, because they also aggregate null values.
    */
   #merged(hasNulls: boolean): GroupedStream<K, Tagged> {
     const { program, ...first } = this.#members[0]!.placed;

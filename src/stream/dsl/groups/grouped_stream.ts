@@ -93,7 +93,9 @@ export class GroupedStream<K, V> {
       : new WindowedStream(placed, windows);
   }
 
-  /** Starts an aggregate of several streams. `aggregator` adds the values of this stream. */
+  /**
+   * Starts a cogroup: one aggregate that several streams contribute to. `aggregator` adds the values of this stream.
+   */
   cogroup<A>(aggregator: (aggregate: A, value: V, key: K) => A): CogroupedStream<K, A> {
     return new CogroupedStream([{ placed: this.#partitioned(), aggregator }]);
   }

@@ -166,11 +166,12 @@ export class WindowedStream<K, V> {
 }
 
 /**
- * The records of a stream, grouped by key and session. If a record connects two sessions, the sessions are merged and
- * their results are replaced. So aggregates need a merge function.
+ * The records of a stream, grouped by key and session window. A record can fill the gap between two sessions. The two
+ * sessions are then merged into one, so aggregates need a merge function.
  *
- * Aggregates skip records without a key. They also skip a late record if its session has closed. A session closes when
- * the gap plus `grace` has passed since its end. Until then, its result stays in a store with a changelog.
+ * Aggregates skip records without a key, and late records whose session has closed. A session closes when the
+ * inactivity gap plus `grace` has passed since its last record. Until then, the session's result stays in a store with
+ * a changelog.
  */
 export class SessionWindowedStream<K, V> {
   readonly #made: StreamParts;

@@ -11,9 +11,9 @@ export interface WindowOptions {
   /** How long a window still accepts late records after it has ended. Defaults to 0. */
   readonly grace?: Duration;
   /**
-   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" loses the
-   * final value if time jumps by more than the window size plus the grace period. `suppress(untilWindowCloses())` does
-   * not have this problem.
+   * Whether a window emits every update (the default) or only its final value. As in Kafka Streams, "onClose" never
+   * emits the final value if stream time jumps forward by more than the window size plus the grace period.
+   * `suppress(untilWindowCloses())` does not have this problem.
    */
   readonly emit?: "onUpdate" | "onClose";
 }
@@ -23,7 +23,7 @@ interface Window {
   readonly onClose: boolean;
 }
 
-/** Windows of one size; a new one begins every `advanceMs`. */
+/** Fixed-size windows. A new window begins every `advanceMs`. */
 export interface TimeWindows extends Window {
   readonly kind: "time";
   readonly sizeMs: number;
@@ -46,7 +46,9 @@ export interface SessionWindows extends Window {
 
 export type Windows = TimeWindows | SlidingWindows | SessionWindows;
 
-/** A key in one window. The end of a time window is exclusive; a session ends with its last record. */
+/**
+ * A key in one window. For a time window, `end` is exclusive. For a session, `end` is the timestamp of its last record.
+ */
 export interface Windowed<K> {
   readonly key: K;
   /** The start of the window, in Unix milliseconds. */

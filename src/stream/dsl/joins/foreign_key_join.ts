@@ -16,8 +16,9 @@ import type { AnyOptions, TableParts } from "../parts.ts";
 import { tableOf } from "./table_of.ts";
 
 /**
- * Joins each row of `left` with the row of `right` that its foreign key refers to. The left row sends a subscription to
- * the partition of the foreign key. The response returns to the partition of the left row.
+ * Joins each row of `left` with the row of `right` that its foreign key refers to. For each left row, a subscription is
+ * sent to the partition of the foreign key. A response with the right row is sent back to the partition of the left
+ * row.
  */
 export function joinByForeignKey(
   left: TableParts,

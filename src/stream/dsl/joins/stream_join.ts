@@ -38,7 +38,7 @@ interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> 
   readonly name: string;
   readonly keySerde: AnySerde;
   readonly retentionMs: number;
-  /** Whether an unmatched record is emitted once no matching record can arrive any more. */
+  /** Whether this side's records are also emitted without a match, once it is too late for a match to arrive. */
   readonly isOuter: boolean;
 }
 
@@ -84,7 +84,7 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
     // Chooses the key serde for repartitioning. A stream with changed keys must use the other stream's serde, so that
     // equal keys reach the same partition.
     keySerde: (one.isRekeyed && !two.isRekeyed ? two : one).keySerde,
-    // The retention is at least 1, because records with the same timestamp are joined even in a window of length 0.
+    // The retention is at least 1 ms, because even a window of length 0 must join records with the same timestamp.
     retentionMs: Math.max(1, beforeMs + afterMs + graceMs),
   };
   const left = sideOf(one, {

@@ -86,8 +86,8 @@ export interface TableOptions extends AnyOptions {
 /** Builds a table that holds the last value of each key of a stream. */
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
-  // Reserves the store's name even if no store is needed. Otherwise, adding a look-up of this table would change the
-  // numbers in the names of other stores.
+  // Reserves the store's name even if no store is needed. Default store names are numbered in order. Without the
+  // reservation, a later program version that needs this store would rename other stores.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Aborts the transactions of dead instances. Other instances need the offsets and changelogs that these transactions
- * block. Without the abort, they would wait until the transaction timeout.
+ * Aborts the open transactions of dead instances. Such a transaction blocks the reading of committed offsets and
+ * changelogs. Without the abort, other instances would wait until the transaction times out.
  */
 
 import { abortTransaction, listTransactions } from "../../../client/admin/transactions.ts";

@@ -27,7 +27,7 @@ export class Commits {
   #purgeDueMs: number;
   /**
    * Whether commits are paused until a rebalance ends. The coordinator could reject a commit during the rebalance, and
-   * that would end the session.
+   * the instance would then have to restart from its last commit.
    */
   isHeld = false;
 
@@ -57,9 +57,9 @@ export class Commits {
     const advanced = running.filter((one) => one.hasAdvanced);
     if (advanced.length > 0 || outbox.isUsed) {
       outbox.isUsed = false;
-      // If timers sent records but no task has advanced, commits the unchanged offsets of all tasks. The commit is
-      // needed to fence an instance that was removed from the group. The coordinator checks group membership only when
-      // offsets are committed.
+      // Timers may send records although no task has progress to commit. In that case, commits the unchanged offsets of
+      // all tasks. The coordinator checks group membership only in an offset commit, and this check fences an instance
+      // that was removed from the group.
       const committing = advanced.length > 0 ? advanced : running;
       await writer.commit(committing.flatMap((one) => one.offsets()));
       for (const one of committing) one.onCommitted();

@@ -45,9 +45,9 @@ export function withRecords(error: unknown, records: readonly string[]): unknown
 const MAX_TEXT_LENGTH = 8_192;
 
 /**
- * Builds a dead-letter record: the original record plus the error headers that Kafka Streams uses (KIP-1034). Parts are
- * dropped until `fits` returns true: first the stack trace, then the value, then the key and the original headers. The
- * header `omitted` names the dropped record parts.
+ * Builds a dead-letter record: the original record plus the error headers that Kafka Streams uses (KIP-1034). If the
+ * record is too large (`fits` returns false), parts are dropped in this order: the stack trace, the value, and then the
+ * key with the original headers. The header `omitted` names the dropped parts of the record.
  */
 export function deadLetter(
   { topic, record, error }: Failure,

@@ -26,8 +26,8 @@ export class Outbox {
   }
 
   /**
-   * Sends a record. The caller may reuse the record's bytes after the call. If the record's partitioner fails, this
-   * call throws the error where possible.
+   * Sends a record. The caller may reuse the record's bytes after the call. If the topic's metadata is known, a custom
+   * partitioner runs immediately, and this call throws its errors.
    */
   send(topic: string, given: SinkRecord): void {
     const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;
@@ -48,8 +48,8 @@ export class Outbox {
   }
 
   /**
-   * Null when the producer accepts more records; otherwise a promise to wait for. Rejects when a topic is not
-   * available.
+   * Null if the producer can accept more records now. Otherwise a promise to await before sending more. The promise
+   * rejects if a topic is not available.
    */
   get busy(): Promise<void> | null {
     return this.#sending;

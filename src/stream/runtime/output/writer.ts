@@ -79,8 +79,8 @@ export async function exactlyOnceWriter(
     send: (topic, record) => producer.send(topic, record),
     async commit(offsets) {
       const { memberId, generationId } = consumer;
-      // Fails here if this instance has no group generation. Its commit would name no member, and the coordinator would
-      // accept such a commit without checking membership.
+      // Throws if this instance has no group generation. The coordinator would accept a commit without a generation,
+      // and would not check that the instance is still a member.
       if (generationId === NO_GENERATION) throw removedFrom(groupId);
       await producer.sendOffsets({ groupId, memberId, generationId, groupInstanceId: null }, offsets);
       await producer.commit();

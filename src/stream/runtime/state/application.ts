@@ -25,8 +25,8 @@ export interface Remembered {
   readonly topics: readonly string[];
   readonly sortsKeys: boolean;
   /**
-   * The log start offsets of changelogs that have lost records, keyed by partition. The user has already accepted these
-   * losses.
+   * The log start offsets of changelog partitions whose first records were deleted. The user has already accepted this
+   * loss of state.
    */
   readonly trimmed: Readonly<Record<string, number>>;
 }
@@ -94,8 +94,9 @@ export class Application {
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
     const stores = knownStores(this.#topology);
-    // Looks up the internal topics first, and then reads the application record. A new application does the opposite:
-    // it writes its record before it creates the topics. So if the topics are found, the record is found too.
+    // Looks up the internal topics before reading the application record. A new application writes its record before it
+    // creates the topics. With this order, the record is always found if the topics were found, even while another
+    // instance is starting.
     await this.#cluster.refresh(internal);
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     keyForm.onTwoOrders = (key) =>
@@ -175,7 +176,7 @@ export class Application {
     for (let count = 1; count <= parts.length - 2; count++) {
       const other = parts.slice(0, count).join("-");
       if (other === this.#topology.applicationId) continue;
-      // Ignores a denied read, because the user does not need permission for the topics of other applications.
+      // Ignores an authorization error, because the user is not required to have access to other applications' topics.
       const remembered = await readApplication(this.#cluster, other)
         .catch((error) => isDenied(error) ? null : Promise.reject(error));
       if (!remembered?.topics.includes(topic)) continue;
@@ -240,8 +241,9 @@ export class Application {
   }
 
   /**
-   * Warns that `stores` start empty, if the group already has committed offsets. This can happen even if there is no
-   * application record. The application may have run before without stores, or with an earlier release.
+   * Warns that `stores` start empty although the group has already processed records (it has committed offsets). The
+   * application record may be missing in this case: the application may have run without stores, or with an earlier
+   * release of Sluice.
    */
   async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
     if (stores.length === 0 || !await hasPositions(this.#cluster, this.#topology.applicationId)) return;

@@ -38,8 +38,8 @@ export class GlobalReader {
     this.#options = options;
     this.#fetcher = new Fetcher(this.#cluster, {
       isolation: "read_committed",
-      // Fails on an offset reset, because the tables would keep rows that the topic no longer has. The next session
-      // rebuilds the tables from the topic.
+      // Fails on an offset reset, because the tables could keep rows that the topic no longer has. The instance then
+      // restarts from its last commit, and rebuilds the tables from the topic.
       onReset: (place, from) => {
         throw new BrokerError(
           `read ${keyOf(place)}`,

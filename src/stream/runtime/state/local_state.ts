@@ -1,6 +1,6 @@
 /**
- * The stores of a task in this instance, and their positions in the changelogs. The disk holds only committed state:
- * changes take effect on disk with a checkpoint, and a checkpoint always follows a commit.
+ * The stores of a task in this instance, and their positions in the changelogs. The disk holds only committed state.
+ * Changes become permanent on disk at a checkpoint, and a checkpoint is written only right after a commit.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -16,7 +16,7 @@ import { heldSubtopologies } from "../topics/upstream.ts";
 
 /** The minimum time between checkpoints, in milliseconds. */
 const CHECKPOINT_INTERVAL_MS = 2_000;
-/** The pause between checkpoints is at least this many times the duration of the last checkpoint. */
+/** The pause between checkpoints is at least the duration of the last checkpoint, multiplied by this factor. */
 const CHECKPOINT_SPACING = 20;
 /**
  * The version of the row format in local databases. Increase it when the format changes, so that old databases are
@@ -159,8 +159,9 @@ export class LocalState {
       if (offset < starts[index]! || offset > ends[index]!) {
         return `${topic} no longer has offset ${offset}`;
       }
-      // Rejects an old checkpoint if the changelog has newer records, because compaction may have removed tombstones
-      // among them. The changelog may be one offset ahead, because the marker of the last transaction takes an offset.
+      // Rejects a checkpoint that is older than `delete.retention.ms` if the changelog has newer records. Compaction
+      // may have removed newer tombstones, so the store would keep deleted rows. One extra offset does not count as a
+      // newer record, because it is the marker of the last transaction.
       if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
         return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
       }

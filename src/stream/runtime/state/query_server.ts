@@ -173,8 +173,8 @@ function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) 
   };
   const all = stores.flatMap(([partition, store]) => {
     const rows = scan(store, isTyped ? valueOfStored : keyOfJson);
-    // If nothing was found, retries with the key as plain text. In a store with JSON keys, a query for 42 may mean the
-    // number or the string.
+    // If nothing was found, retries with the key as a string. In a store with JSON keys, a query for 42 may mean the
+    // number 42 or the string "42".
     const found = rows.length === 0 && !isTyped && query.key !== undefined && store.keys?.isJson
       ? scan(store, (text) => text)
       : rows;

@@ -55,8 +55,8 @@ async function restoreStore(
   const start = local.positions.get(topic) ??
     (await findOffsets(cluster, [place], { timestamp: EARLIEST }))[0]!;
   if (start > end) {
-    // The local copy is ahead of the changelog, so this session fails. The next session discards the copy and restores
-    // from the start of the changelog.
+    // The local store is ahead of the changelog. This error makes the instance restart from its last commit, discard
+    // the store, and restore it from the start of the changelog.
     throw new BrokerError(
       `restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -74,8 +74,8 @@ async function restoreStore(
   let count = 0;
   for (let offset = start; offset < end;) {
     const fetched = await fetchPiece(cluster, place, offset);
-    // Stops if the restore is no longer wanted. The stores are closed by then, so these records would take memory that
-    // is never released.
+    // Stops if the task is no longer assigned to this instance. Its stores are already closed, so the memory for more
+    // records would never be released.
     if (!isWanted()) break;
     for (const record of fetched.records()) {
       if (record.offset >= end) break;

@@ -120,7 +120,7 @@ export class Standbys {
     this.#cluster.close();
   }
 
-  /** Adds a standby copy. It reuses the state that the task has left here, if any. */
+  /** Adds a standby copy. If the task ran on this instance before, `left` is its state, which the copy reuses. */
   #add(name: string, left: LocalState | null = null): void {
     const [id, partition] = name.split("_").map(Number) as [number, number];
     const subtopology = this.#parts.topology.subtopologies[id]!;
@@ -162,8 +162,8 @@ export class Standbys {
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
-      // Also fetches if the copy's position is beyond the end offset. This happens if records were lost or a
-      // transaction is open. The fetch result shows which of the two is the cause.
+      // Also fetches if the copy's position is beyond the end offset. Either the changelog has lost records, or an open
+      // transaction keeps the end offset low. The fetch response shows which case it is.
       if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
@@ -207,8 +207,8 @@ export class Standbys {
   }
 
   /**
-   * Reads the time limit that each active task has committed, and sets it in the task's standby copy. Rows then never
-   * expire earlier in the copy than in the task.
+   * Reads the upper limit on stream time that each active task has committed, and applies it to the task's standby
+   * copy. This keeps rows from expiring earlier in the copy than in the active task.
    */
   async #followTime(copies: readonly Following[]): Promise<void> {
     for (const { subtopology, partition, local, changelogs } of copies) {
@@ -292,8 +292,8 @@ export class Standbys {
   }
 
   /**
-   * Requests a rebalance when the standby copies of the incoming tasks are up to date, unless the group leader already
-   * knows that.
+   * Requests a rebalance once the standby copies are up to date for the tasks that will move to this instance. Does
+   * nothing if the group leader already knows this.
    */
   #tellReady(): void {
     const moving = this.#plan.moving.filter((name) => !this.#refused.has(name));

@@ -49,8 +49,7 @@ export async function hasLostGroup(
   const isGone = async () => (await admin.describe()).state === DEAD;
   if (!await isGone()) return false;
   for (const topic of changelogs) {
-    // Checks the group again after finding a changelog record, because another instance may have just started and
-    // written it.
+    // Checks again that the group is gone. Another instance may have just joined the group and written this record.
     if (await hasCommittedRecord(cluster, topic)) return await isGone();
   }
   return false;
@@ -90,7 +89,8 @@ export async function warnOfRetention(cluster: Cluster, changelogs: readonly Cha
 
 /**
  * Finds changelog partitions that have lost records, and returns their start offsets. It checks only changelogs that
- * should be purely compacted. Compaction never moves the start offset, so a value above 0 means a loss.
+ * should use compaction without retention. Compaction never moves the start offset, so a start offset above 0 means
+ * that records were deleted.
  */
 export async function trimmedStarts(
   cluster: Cluster,

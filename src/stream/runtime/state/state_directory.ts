@@ -75,9 +75,10 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the database of a task. First waits until the previous user has closed it. `problemOf` returns the reason why
-   * the content is unusable, or null if it is usable. An unusable or corrupt database is replaced by an empty one. The
-   * returned database's `close` never rejects.
+   * Opens the database of a task. If the database is still open, first waits until it is closed.
+   *
+   * `problemOf` returns the reason why the content is unusable, or null if it is usable. An unusable or corrupt
+   * database is replaced by an empty one. The `close` method of the returned database never rejects.
    */
   async open(name: string, problemOf: (database: Database) => Promise<string | null>): Promise<Database> {
     const before = this.#inUse.get(name);

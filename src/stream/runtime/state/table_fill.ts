@@ -1,7 +1,7 @@
 /**
- * Fills the store of a table from its topic, up to the task's position in that topic. This is needed in two cases.
- * Either the program has begun to look up rows of the table, or the store was created by a release whose tables had no
- * changelog.
+ * Fills the store of a table from its source topic, up to the task's position in that topic. This is needed when the
+ * changelog lacks rows that the task has already read, which happens in two cases. A new version of the program may
+ * need a store for a table that had none. Or an earlier release of Sluice kept the store without a changelog.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -17,8 +17,8 @@ interface FilledTable {
   readonly name: string;
   readonly input: Input;
   /**
-   * An offset in the source topic. The changelog has all of the table's rows up to this offset. The offset is stored in
-   * the `ms` field of a `Mark`, although that field normally holds a time.
+   * The offset in the source topic up to which the changelog has all rows of the table. It is stored as a `Mark`, so
+   * the field `ms` holds an offset here instead of a time.
    */
   readonly logged: Mark;
 }
@@ -47,7 +47,7 @@ export class TableFill {
     return this.#isDone;
   }
 
-  /** Reads the next records that a store lacks. */
+  /** Reads the next batch of missing records from a source topic into its store. */
   async step(): Promise<void> {
     const table = this.#tables.find(({ input, logged }) => Math.max(0, logged.ms) < input.offset);
     if (table === undefined) return void (this.#isDone = true);
@@ -67,8 +67,8 @@ export class TableFill {
   }
 
   /**
-   * Records that the changelogs contain all rows that the task has read. Called before a commit; does nothing until the
-   * fill is done.
+   * Notes that the changelogs now contain all rows that the task has read. Called before a commit. Does nothing while
+   * the stores are still being filled.
    */
   onFlush(): void {
     if (this.#isDone) { for (const { input, logged } of this.#tables) logged.ms = input.offset; }

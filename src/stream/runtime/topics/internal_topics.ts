@@ -107,8 +107,8 @@ async function countExisting(cluster: Cluster, topology: Topology): Promise<Part
     const found = cluster.known(topic);
     if (found !== undefined) counts.set(topic, found.partitions.length);
     else if (read.has(topic) && !internal.has(topic)) {
-      // Sends a separate request for the unknown topic. The error then says whether the topic is missing or access is
-      // denied.
+      // Sends a separate request for the unknown topic, to get an error that says whether the topic is missing or
+      // access is denied.
       counts.set(topic, (await cluster.topic(topic)).partitions.length);
     }
   }
@@ -122,6 +122,7 @@ async function countExisting(cluster: Cluster, topology: Topology): Promise<Part
 async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   if (topics.length === 0) return;
   await createMissingTopics(cluster, topics);
-  // Brokers learn of new topics with a short delay. `allowAutoCreate` makes the client wait until they know the topic.
+  // Brokers learn of new topics with a short delay. With `allowAutoCreate`, the client waits for a topic to appear
+  // instead of failing.
   for (const { name } of topics) await cluster.topic(name, { allowAutoCreate: true });
 }

@@ -13,9 +13,11 @@ export function taskCount({ sources }: Subtopology, counts: PartitionCounts): nu
 }
 
 /**
- * Returns the partition counts of all sources. `existing` has the counts of existing topics. A new repartition topic
- * may have no explicit count. If it is joined with other topics, it then gets their count. If not, it gets the count of
- * its upstream sources. Throws `UsageError` if joined topics have different counts.
+ * Returns the partition counts of all sources. `existing` has the counts of existing topics. Throws `UsageError` if
+ * joined topics have different counts.
+ *
+ * A new repartition topic without an explicit count gets the count of the topics that it is joined with. If it is not
+ * joined, it gets the count of its upstream sources.
  */
 export function countPartitions(topology: Topology, existing: PartitionCounts): PartitionCounts {
   const { subtopologies } = topology;

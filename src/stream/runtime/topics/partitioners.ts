@@ -1,6 +1,7 @@
 /**
- * Warns when joined topics were partitioned by different hashes. Equal keys are then in different tasks, and are never
- * joined. Kafka clients use different default hashes, so the hash of a producer must be inferred from its records.
+ * Warns if the producers of joined topics use different partitioner hashes. Equal keys are then in different tasks, and
+ * are never joined. Kafka clients differ in their default hash. This code infers the hash from the keys and partitions
+ * of the records.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";

@@ -1,4 +1,7 @@
-/** The limits of a program's topics. A broker rejects whole batches, so a task checks each record first. */
+/**
+ * The limits of a program's topics, such as the record size. One invalid record makes a broker reject the whole batch,
+ * so a task checks each record before sending it.
+ */
 
 import { brokerConfigValue, topicConfigValues } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -8,8 +11,8 @@ import { UsageError } from "../../../core/errors.ts";
 import type { SinkRecord } from "../../records.ts";
 
 /**
- * The default of `max.request.size` for stream programs. It is high, so that each topic's own limit normally decides
- * the maximum record size.
+ * The default of `max.request.size` for stream programs. It is high, so that the record size is normally limited only
+ * by each topic's `max.message.bytes`.
  */
 export const MAX_RECORD_BYTES = 104_857_600;
 /** The maximum overhead of a batch with one record, beyond the bytes that `recordBytes` counts. */

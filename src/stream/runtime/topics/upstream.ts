@@ -1,6 +1,6 @@
 /**
- * Returns the upstream subtopologies of a subtopology: those that write its input repartition topics. Their progress
- * limits its stream time.
+ * Finds upstream subtopologies: those that write the repartition topics that another subtopology reads. Their progress
+ * limits the stream time of the reading subtopology.
  */
 
 import type { Subtopology, Topology } from "../../graph/topology.ts";
@@ -32,8 +32,8 @@ export function usesTime({ stores, nodes }: Subtopology): boolean {
 }
 
 /**
- * Returns the subtopologies whose stream time is limited by upstream progress. Such a subtopology reads a repartition
- * topic, and either uses stream time or feeds a subtopology that does.
+ * Returns the subtopologies whose stream time must not run ahead of their upstream tasks. These are the subtopologies
+ * that read a repartition topic, if they or their downstream subtopologies use stream time.
  */
 export function heldSubtopologies(topology: Topology): ReadonlySet<Subtopology> {
   const concerned = topology.subtopologies.filter(usesTime).flatMap((

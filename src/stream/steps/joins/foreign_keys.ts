@@ -1,7 +1,9 @@
 /**
  * Joins a left table with a right table by foreign key (KIP-213). Each left row subscribes to the right row that it
- * references. The left row gets a response immediately, and again whenever the right row changes. The left row may
- * change its reference before a response arrives. A hash of the left value detects such stale responses.
+ * references. The left row gets a response immediately, and again whenever the right row changes.
+ *
+ * A response is stale if the left row has changed since it subscribed. Each response carries a hash of the left value,
+ * so that stale responses can be detected.
  */
 
 import { changeStep, type View } from "../../dsl/parts.ts";

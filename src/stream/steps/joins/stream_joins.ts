@@ -15,11 +15,11 @@ export interface JoinSide {
   readonly isLeft: boolean;
   /** The records of this side, which the other side looks up. */
   readonly store: StoreSpec<TimeStore<unknown, unknown>>;
-  /** The records of this side that have no match yet; null if the join does not need them. */
+  /** The records of this side that have no match yet. Null if the join does not emit this side's unmatched records. */
   readonly unmatched: StoreSpec<TimeStore<unknown, unknown[]>> | null;
   /**
-   * How much earlier than a record of this side a matching record may be, in milliseconds. `afterMs` is how much later
-   * it may be.
+   * A matching record of the other side may be up to `beforeMs` earlier, or up to `afterMs` later, than the record of
+   * this side.
    */
   readonly beforeMs: number;
   readonly afterMs: number;
@@ -62,9 +62,11 @@ function* unmatchedRecords(join: StreamJoin, task: TaskParts): Generator<Unmatch
 }
 
 /**
- * Returns a function that emits the unmatched records whose join window has closed. On each side, the scan stops at the
- * first record whose window is still open. As in Kafka Streams, the next scan waits until the window of that record
- * closes. This saves scans, but delays some records slightly.
+ * Returns a function that emits the unmatched records whose join window has closed.
+ *
+ * The function scans each side in time order, and stops at the first record whose window is still open. As in Kafka
+ * Streams, it does not scan again until that window closes. This saves work, but some records are emitted slightly
+ * late.
  */
 function releasing(join: StreamJoin, task: TaskParts, next: Step) {
   const due = task.mark(`${join.left.store.name}.due`);
@@ -113,7 +115,8 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
   const ownUnmatched = side.unmatched && task.store(side.unmatched);
   const othersUnmatched = other.unmatched && task.store(other.unmatched);
   const observed = task.time(`${join.left.store.name}.time`);
-  // Guards each pair separately, so that the other pairs are still joined if the joiner throws for one.
+  // Handles errors separately for each pair of records. If the joiner throws for one pair, the other pairs are still
+  // joined.
   const each = task.guarded((key, pair, timestamp, headers) => {
     const [left, right] = pair as ReturnType<typeof pairOf>;
     next(key, settled(join.join(left, right, key), "join") ?? null, timestamp, headers);

@@ -1,4 +1,4 @@
-/** The options of a stream-table join, which looks up a table row for each record. */
+/** The steps that join a stream with a table, or two tables by key. */
 
 import { changeStep, type View } from "../../dsl/parts.ts";
 import type { MakeStep } from "../../graph/node.ts";
@@ -32,8 +32,8 @@ export const joiningRows =
 export interface TableJoin {
   readonly join: Joiner;
   /**
-   * Says which tables may lack a row for a key. It is "none" for an inner join, "right" for a left join, and "both" for
-   * an outer join.
+   * Which table's row may be missing in a result: "none" for an inner join, "right" for a left join, and "both" for an
+   * outer join.
    */
   readonly mayLack: "none" | "right" | "both";
 }

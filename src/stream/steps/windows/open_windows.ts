@@ -19,10 +19,7 @@ export interface WindowState {
 }
 
 interface WindowForm {
-  /**
-   * A window's row is stored under a time. Adding this many milliseconds to that time gives the last timestamp that the
-   * window covers.
-   */
+  /** The milliseconds from the time under which a window is stored to the last timestamp that the window covers. */
   readonly spanMs: number;
   readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
   /**

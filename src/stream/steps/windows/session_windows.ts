@@ -46,8 +46,8 @@ export const aggregatingSessions = (
       end = Math.max(end, session.time);
     }
     if (end >= closedMs) {
-      // Removes the sessions that are merged into the new session. The removal is skipped if the new session both
-      // starts and ends at the record's timestamp. It then has the same window as the session that it replaces.
+      // Removes the old sessions that are merged into the new session. If `start` equals `end`, the old session has the
+      // same window as the new one, so it is simply overwritten.
       for (const session of start === end ? [] : merged) {
         rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
         if (onClose) continue;

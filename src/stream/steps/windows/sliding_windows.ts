@@ -1,9 +1,12 @@
 /**
  * Aggregates over sliding windows. There is a window for each set of records whose timestamps lie within the configured
- * time difference. One window ends at each record; this is the record's left window. If other records follow soon
- * enough, another window begins right after the record; this is its right window. Both ends of a window are inclusive.
- * A window cannot begin before time 0. So all records with a timestamp below the time difference share the window that
- * begins at 0.
+ * time difference. Both ends of a window are inclusive.
+ *
+ * Each record has a left window, which ends at the record's timestamp. It also has a right window, which begins 1 ms
+ * after the record, if that window contains other records.
+ *
+ * A window cannot begin before time 0. So records whose timestamp is less than the time difference all share the window
+ * that begins at 0.
  */
 
 import type { SlidingWindows } from "../../dsl/groups/windows.ts";

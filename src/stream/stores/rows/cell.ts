@@ -1,13 +1,13 @@
 /**
- * The form in which stores hold values. A value is serialized when it is stored, and parsed again for each reader. This
- * is needed because a program may change an object after storing it.
+ * The form in which stores hold values. A value is serialized when it is stored, and parsed again for each read.
+ * Keeping the object itself would be unsafe, because a program may modify the object after storing it.
  */
 
 import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";
 import { bytesOfText, textOfBytes } from "../../serdes/small_bytes.ts";
 import { storedText, valueOfStored } from "../../serdes/values.ts";
 
-/** A value, and the largest timestamp of its records. */
+/** A value with its timestamp. For an aggregate, this is the largest timestamp of the aggregated records. */
 export interface Timed<V> {
   readonly value: V;
   readonly timestamp: number;

@@ -1,6 +1,7 @@
 /**
- * A Bloom filter of the row ids that were evicted from caches. It avoids a disk look-up for a new key. The filter has a
- * fixed size. If it holds too many ids, it avoids fewer look-ups, but its results stay correct.
+ * A Bloom filter of the row ids that were evicted from caches. If an id is neither cached nor in the filter, the row is
+ * new, and no disk look-up is needed. The filter has a fixed size. With too many ids it saves fewer look-ups, but
+ * results stay correct.
  */
 
 export class EvictedIds {
@@ -13,8 +14,8 @@ export class EvictedIds {
   }
 
   /**
-   * Returns a new owner number. Each table uses its own number to keep its ids apart from those of other tables in the
-   * filter.
+   * Returns a new number that identifies a table in the filter. All tables share the filter, and the number keeps their
+   * row ids apart.
    */
   newOwner(): number {
     return ++this.#lastOwner;

@@ -65,16 +65,15 @@ export class KeyCodec<K> {
   }
 
   /**
-   * Returns the id for the key of a changelog record. Throws for a windowed key, which means that a different program
-   * wrote the changelog.
+   * Returns the row id for the key of a changelog record. Throws if the key has a window, because this store has no
+   * windows, and so a different program must have written the changelog.
    */
   restoredId(bytes: Uint8Array): string {
     const { length } = bytes;
-    // Validates only the keys that could be windowed keys. A windowed key has a timestamp near its end, and the first
+    // For speed, validates only keys that could have a window. Such a key has a timestamp near its end, and the first
     // byte of that timestamp is zero. Other keys rarely have a zero at that position.
     if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
-    // Normalizes object keys, because keys from a table's source topic have whatever property order their producers
-    // used.
+    // Sorts the properties of object keys. Keys from a table's source topic may have their properties in any order.
     const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);
     return isObject && this.#form.isSorted
       ? this.idOf(this.#serde.deserialize(bytes, this.#store))

@@ -39,7 +39,7 @@ export class StateMemory {
     this.evicted = new EvictedIds(Math.min(cacheBytes, DEFAULT_CACHE_BYTES));
   }
 
-  /** Empties the largest caches until the total size is within the limit. This way, small stores stay in memory. */
+  /** Empties the largest caches until the total size is within the limit. Small stores therefore stay fully cached. */
   trimCaches(): void {
     while (this.cachedBytes > this.#cacheBytes) {
       [...this.caches].reduce((one, other) => other.usedBytes > one.usedBytes ? other : one).evict();

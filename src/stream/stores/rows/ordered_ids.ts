@@ -33,8 +33,8 @@ export function numberIn(id: string, at: number): number {
 }
 
 /**
- * Returns the prefix for all rows of a key: the key's length, then its id. The length keeps the prefix from matching a
- * longer key.
+ * Returns the id prefix of all rows of a key: the key's length, then the key's id. Without the length, the prefix of
+ * the key "a" would also match the rows of the key "ab".
  */
 export function prefixOf(keyId: string): string {
   const { length } = keyId;

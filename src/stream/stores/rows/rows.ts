@@ -24,8 +24,8 @@ interface Entry {
   isUnlogged: boolean;
   isUnsaved: boolean;
   /**
-   * Whether the changelog may hold an earlier value of the row. If it holds none, a row that is added and then removed
-   * needs no write. `wasSaved` says the same for the disk table.
+   * Whether the changelog may hold an earlier value of the row. If false, removing the row needs no tombstone.
+   * `wasSaved` says the same for the disk table.
    */
   wasLogged: boolean;
   wasSaved: boolean;
@@ -85,8 +85,8 @@ export class Rows {
    */
   #missingId: string | null = null;
   /**
-   * This table's owner number in the Bloom filter of evicted ids. Null if the table has rows that were never added to
-   * the filter.
+   * The number that identifies this table in the shared Bloom filter of evicted ids. Null if the filter cannot be used,
+   * because the disk has rows whose ids were never added to the filter.
    */
   #owner: number | null = null;
   usedBytes = 0;

@@ -1,7 +1,4 @@
-/**
- * The usual number of ids per chunk. The sorted set is split into chunks, so that an insertion or removal moves only a
- * few ids.
- */
+/** A sorted set of row ids. It is split into chunks, so that an insertion or removal moves only a few ids. */
 
 import { partitionPoint } from "../../../core/collections/lists.ts";
 
