@@ -4,12 +4,12 @@
  */
 
 export const DeadLetterConfig = {
-  /** Of a group. */
+  /** A group config. */
   topic: "errors.deadletterqueue.topic.name",
-  /** Of the cluster. */
+  /** A cluster-wide config. */
   prefix: "errors.deadletterqueue.topic.name.prefix",
   createsTopics: "errors.deadletterqueue.auto.create.topics.enable",
-  /** Of the dead-letter topic. */
+  /** A topic config, set on the dead-letter topic. */
   enabled: "errors.deadletterqueue.group.enable",
 } as const;
 
@@ -17,7 +17,7 @@ export const DeadLetterConfig = {
 interface DeadLetterSettings {
   readonly prefix: string;
   readonly createsTopics: boolean;
-  /** Undefined if the topic does not exist. */
+  /** The value of the dead-letter topic's config; undefined if that topic does not exist. */
   readonly enabled: string | undefined;
 }
 

@@ -2,7 +2,8 @@
 
 /**
  * The number of offsets that a group still has to read in a partition. Deleted records do not count, because nobody can
- * read them. A committed offset can be beyond the end if a crash has lost records.
+ * read them. The lag is 0 if the committed offset is beyond the log end, which can happen after a crash has lost
+ * records.
  */
 export function lagAt(committedOffset: number, startOffset: number, endOffset: number): number {
   return Math.max(0, endOffset - Math.max(committedOffset, startOffset));

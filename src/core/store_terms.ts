@@ -1,7 +1,8 @@
 /**
- * Terms identify the history of a cluster that uses remote storage. Each active controller begins a new term, and the
- * metadata lists all terms. If a cluster is restored from a copy, its new terms differ from those of the original
- * cluster. This distinguishes the two clusters.
+ * Terms distinguish a cluster from its restored copies, which have the same cluster id and use the same remote storage.
+ * Each active controller begins a new term, which has a random id. The metadata lists all terms, and this list is
+ * called the cluster's history. After a restore, the copy and the original begin different terms, so their histories
+ * differ.
  *
  * A term is 12 hexadecimal digits: a 5-digit sequence number and 7 random digits.
  */
@@ -9,11 +10,14 @@
 import { toHex } from "./bytes/hex.ts";
 
 /**
- * The placeholder term for a cluster whose controller does not create terms. It counts as part of every cluster's
- * history.
+ * The placeholder term for a cluster whose controller does not create terms. Every cluster accepts this term as one of
+ * its own.
  */
 export const NO_TERM = "000000000000";
-/** The maximum number of terms kept in the metadata. Any older term is assumed to belong to the cluster's history. */
+/**
+ * The maximum number of terms kept in the metadata. Older terms cannot be checked, so a cluster accepts them as its
+ * own.
+ */
 export const MAX_TERMS = 1_000;
 
 const NUMBER_DIGITS = 5;

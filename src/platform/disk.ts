@@ -107,9 +107,9 @@ export interface Disk {
    */
   onScarceFiles?(close: () => boolean): () => void;
   /**
-   * Keeps `count` file descriptors in reserve. The disk uses them when it cannot free a descriptor by closing another
-   * file. Call this method regularly to refill the reserve. Returns a lower bound for the number of open files and
-   * connections.
+   * Keeps `count` file descriptors in reserve. If the open-file limit is reached and no other file can be closed, a
+   * reserved descriptor is closed to make room. Call this method regularly to refill the reserve. Returns a lower bound
+   * for the number of open files and connections.
    */
   setFilesAside?(count: number): number;
   /**
@@ -153,13 +153,15 @@ export interface Disk {
   /** Declares that nothing in a directory has to survive a crash of the machine: syncs there return at once. */
   skipSyncsIn?(path: string): void;
   /**
-   * Switches to shared syncs. Concurrent syncs are then combined into one sync of each entire file system that holds
-   * one of `paths`. Syncing thousands of small files is then as fast as syncing a few. This also flushes other
-   * programs' data, so it is meant for shutdown. Up to `atOnce` files may be written concurrently. Returns false if
-   * shared syncs are unsupported.
+   * Makes later syncs flush the entire file systems that hold `paths`, instead of single files. Concurrent syncs share
+   * one such flush, so syncing thousands of small files is as fast as syncing a few. The flush includes other programs'
+   * data, so this mode is meant for shutdown. Up to `atOnce` files may be written concurrently. Returns false if the
+   * system does not support this mode.
    */
   syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;
   space(path: string): DiskSpace;
-  /** Takes an exclusive lock on a directory through its `.lock` file; fails with "locked" when another holds it. */
+  /**
+   * Takes an exclusive lock on a directory through its `.lock` file. Fails with "locked" if the lock is already held.
+   */
   lockDirectory(path: string): DirectoryLock;
 }

@@ -1,6 +1,6 @@
 /**
- * The interface for HTTP: a server answers every request with a function. Requests and responses are those of the
- * Fetch standard, which all runtimes share.
+ * The interface for HTTP. A server passes every request to a handler function. `Request` and `Response` are the classes
+ * of the Fetch standard, which all runtimes have.
  */
 
 import type { Address } from "./network/network.ts";

@@ -1,6 +1,7 @@
 /**
- * The only interface between Sluice and the outside world, with three implementations: the Deno adapter, the Node/Bun
- * adapter and the simulator. Nothing else uses a runtime's functions, so the same node runs under virtual time.
+ * The only interface between Sluice and the outside world. It has three implementations: the Deno adapter, the Node/Bun
+ * adapter and the simulator. No other code calls a runtime's functions directly, so the simulator can run an unchanged
+ * node in virtual time.
  */
 
 import type { Turns } from "../core/work/turns.ts";

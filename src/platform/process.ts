@@ -16,8 +16,8 @@ export interface InputStream {
    */
   setRaw?(isRaw: boolean): void;
   /**
-   * Whether the stream is a terminal that has been closed. A closed terminal looks like Ctrl-D at first, because the
-   * input ends before SIGHUP arrives.
+   * Whether the stream is a terminal that has been closed. Use it to distinguish a closed terminal from Ctrl-D: both
+   * end the input, and SIGHUP arrives only later.
    */
   isLost(): boolean;
 }

@@ -22,7 +22,9 @@ export interface ChildEnd {
   readonly code: number | null;
   /** The error, if the process failed to start. */
   readonly error: unknown;
-  /** The number of exits since the process last ran stably, starting at 1. */
+  /**
+   * The number of consecutive exits, starting at 1. The count restarts after the process has run for {@link STABLE_MS}.
+   */
   readonly attempt: number;
   /** The delay before the restart if `onEnded` returns "later". */
   readonly pauseMs: number;

@@ -1,6 +1,7 @@
 /**
- * Deletes local segments that have exceeded the local retention. Before that, checks that remote storage still has
- * them. If an object has disappeared since the last listing, the local segment is the only copy.
+ * Deletes local segments that have exceeded the local retention. First checks that remote storage still has each
+ * segment. The remote copy may have disappeared since the last listing, and the local segment would then be the only
+ * copy.
  */
 
 import type { Logger } from "../core/logger.ts";

@@ -40,7 +40,10 @@ import { retainedFrom, sizeOf } from "./tier_retention.ts";
 import type { TierTimes } from "./tier_times.ts";
 import { TieredReads } from "./read/tiered_reads.ts";
 
-/** While a partition copies a backlog, its summary is stored at this interval. */
+/**
+ * While a partition uploads a backlog of segments, the object that summarizes its manifests is updated at this
+ * interval.
+ */
 const SUMMARY_INTERVAL_MS = 5_000;
 
 /** Shared by all partitions of a broker. */
@@ -69,8 +72,8 @@ export interface TierOwner {
   /** Whether this broker is certain that it still leads the partition. */
   readonly isLeader: () => boolean;
   /**
-   * Whether remote storage was turned on while this broker led the partition. In that case, any earlier content of the
-   * store was abandoned. So no records can count as missing from the store.
+   * Whether remote storage was turned on while this broker led the partition. If so, the store is not expected to have
+   * any record before the local log start. Such records are ignored, and are not reported as missing.
    */
   readonly isNew: boolean;
   /** True if the log is empty although the partition has had a leader before. The disk may then have been lost. */
@@ -100,20 +103,26 @@ export class PartitionTier {
   readonly #schedule: ListingSchedule;
   readonly #release: DiskRelease;
   /**
-   * The log end offset when this broker became leader. Set to Infinity once {@link #reconcile} has compared the log
-   * with the store.
+   * The log end offset at the time when this broker became leader. Set to Infinity once {@link #reconcile} has compared
+   * the log with the store.
    */
   #ledFrom: number;
-  /** Stored records below this offset are ignored, because they were abandoned when remote storage was turned off. */
+  /**
+   * Stored records below this offset are ignored. They are left over from before remote storage was turned off and on
+   * again.
+   */
   readonly #givenUpTo: number;
-  /** The valid offset ranges of the stored segments. Segments before the start offset are excluded. */
+  /**
+   * The stored segments that serve reads, each with the offset range that it serves. Segments before the start offset
+   * are excluded.
+   */
   #inForce: readonly SegmentInForce[] = [];
   #endOffset = -1;
   #isLoaded = false;
   #isEndUnknown: boolean;
   /**
-   * Whether the local log has been reconciled with the last listing of the store. Until then, no local segment is
-   * deleted.
+   * Whether the last listing of the store has been compared with the local log, and the differences have been resolved.
+   * Until then, no local segment is deleted.
    */
   #isReconciled = false;
   #loading: Promise<void> | null = null;
@@ -153,7 +162,7 @@ export class PartitionTier {
       onCome: () => owner.onCome(),
       onFailed: (error) => {
         logger.warn("could not read from remote storage", { partition: this.#name, reason: error.message });
-        // Schedules a listing, which shows whether an object is truncated.
+        // The read may have failed because an object is truncated. Schedules a listing, which shows the object's size.
         if (this.#isLoaded) this.#schedule.onDoubt();
       },
     });
@@ -179,7 +188,10 @@ export class PartitionTier {
     return this.#isLoaded;
   }
 
-  /** Whether the local log has been reconciled with the store. Only then is the log's `copiedTo` correct. */
+  /**
+   * Whether the store has been compared with the local log, and the differences have been resolved. Until then, the
+   * log's `copiedTo` does not show which records are uploaded.
+   */
   get isReconciled(): boolean {
     return this.#isReconciled;
   }
@@ -282,12 +294,12 @@ export class PartitionTier {
     return offset < this.#owner.log.logStartOffset && (!this.#isLoaded || offset >= this.startOffset);
   }
 
-  /** The valid offset ranges of the stored segments, in ascending order. */
+  /** The stored segments that serve reads, each with the offset range that it serves, in ascending order. */
   get inForce(): readonly SegmentInForce[] {
     return this.#inForce;
   }
 
-  /** Whether a leader has discarded stored records. */
+  /** Whether a leader has marked stored records as discarded, for example after an unclean election. */
   get hasDiscards(): boolean {
     return this.#stored.hasDiscards;
   }
@@ -322,8 +334,8 @@ export class PartitionTier {
     try {
       await this.expire();
       await this.#repair();
-      // Keeps orphans if some records are missing or exist only on this disk. An orphan may hold the only stored copy
-      // of those records.
+      // Orphans are objects that belong to no complete segment. They are kept while any records are missing or not
+      // uploaded yet, because an orphan may hold the only remote copy of those records.
       const keepsOrphans = this.missing.length > 0 || uncopiedSegments(log).length > 0;
       await this.#stored.removeNeedless({ keepsOrphans });
     } finally {
@@ -354,7 +366,10 @@ export class PartitionTier {
     if (this.#owner.isLeader()) await this.#whenReconciled().catch(exceptOfStore);
   }
 
-  /** The state that is passed to helper functions. It is built on each call, because the log may have moved. */
+  /**
+   * The state that is passed to helper functions. It is built on each call, because the log may have moved to another
+   * directory.
+   */
   get #parts() {
     return {
       ...this.#context,
@@ -375,15 +390,16 @@ export class PartitionTier {
   }
 
   /**
-   * Confirms that this leader may write to the store, and reconciles the store with its log if necessary. Throws
-   * StoreError.
+   * Confirms that this leader may write to the store. Then resolves the differences between the store and the local
+   * log, unless that is already done. Throws StoreError.
    */
   async #whenReconciled(): Promise<void> {
     try {
       await this.#context.rights.confirm();
     } catch (error) {
       if (error instanceof NotWriterError) {
-        // The log must be reconciled again, because the other writer may remove any object.
+        // Another cluster now writes to the store and may remove any object. So the store must be compared with the log
+        // again later.
         this.#isReconciled = false;
         this.#schedule.onInterrupted();
         this.#use();
@@ -410,9 +426,9 @@ export class PartitionTier {
   }
 
   /**
-   * Throws if the first listing may be incomplete. A former leader may have uploaded segments and then deleted its
-   * local copies, and the store may not list those segments yet. Reads must then fail instead of treating those records
-   * as deleted.
+   * Throws if the first listing may be incomplete. A store may list new segments with a delay, and a former leader may
+   * already have deleted its local copies of those segments. Reads must then fail, instead of treating the records as
+   * deleted.
    */
   #requireWhole(): void {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
@@ -477,9 +493,9 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the local log start offset to `offset`, but only if this broker is still the leader. A deposed leader may be
-   * the only replica that has some records below `offset`. Raising its start offset would make those records count as
-   * replicated.
+   * Raises the local log start offset to `offset`, but only if this broker is still the leader. A former leader may
+   * have records below `offset` that were never replicated. If it raised its start offset past those records, they
+   * would wrongly count as replicated.
    */
   #beginLog(offset: number): void {
     const { log, isLeader } = this.#owner;
@@ -564,11 +580,12 @@ export class PartitionTier {
   }
 
   #use(): void {
-    // A closed tier must not update the log's `copiedTo`, because a newer tier may be responsible for it now.
+    // After `close`, this object must not update the log's `copiedTo`, because a newer `PartitionTier` may manage the
+    // log now.
     if (this.#isClosed) return;
     const { log } = this.#owner;
-    // A read-only node does not check segments against its own log, because that log lacks the other cluster's newer
-    // epochs.
+    // A read-only node does not check the segments' leader epochs against its own log. The cluster that writes the
+    // segments has newer epochs than this log.
     const lineage = this.#context.isFollowing ? ANY_LINEAGE : log;
     const select = (segments: readonly SegmentEntry[]) => segmentsInForce(segments, lineage);
     const parts = this.#damage.choose(this.#stored.all, select);

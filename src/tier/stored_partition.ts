@@ -1,4 +1,4 @@
-/** Reads a topic's partitions from a store, without their logs. */
+/** Reads a topic's partitions from remote storage alone, without their local logs. */
 
 import type { OffsetRange } from "../log/damage/integrity.ts";
 import type { Uuid } from "../core/ids.ts";
@@ -27,13 +27,16 @@ export interface StoredPartition extends Manifests {
   readonly topicId: Uuid;
   readonly index: number;
   readonly objects: PartitionObjects;
-  /** The valid offset ranges of the segments that have a manifest and all their batches. */
+  /**
+   * The segments that have a manifest and all their batches, each with the offset range to read from it. The ranges do
+   * not overlap.
+   */
   readonly inForce: readonly SegmentInForce<TieredSegment>[];
   /** The keys of the segments that have a manifest but lack some batches. Deleted segments are left out. */
   readonly withoutBatches: readonly string[];
   /** The `.log` objects that have no usable manifest and that no leader has discarded. */
   readonly withoutManifest: readonly StoredObject[];
-  /** The offset below which records were deleted on purpose, according to the start markers. */
+  /** The offset below which records were deleted on purpose, according to the `.log-start` marker objects. */
   readonly deletedTo: number;
   readonly startOffset: number;
   /** The offset after the last record that the store is known to have had. */
@@ -41,7 +44,8 @@ export interface StoredPartition extends Manifests {
 }
 
 /**
- * Reads the partitions in a topic's folder in ascending order, using only the objects of `history`. Throws StoreError.
+ * Reads the partitions in a topic's folder in ascending order. Uses only the objects that were stored in the controller
+ * terms of `history`. Throws StoreError.
  */
 export async function readStoredTopic(
   store: ObjectStore,
@@ -92,7 +96,10 @@ async function readPartition(
   };
 }
 
-/** Returns the segments listed in the partition's summary. They include segments whose objects have all been lost. */
+/**
+ * Returns the segments that the partition's summary object lists. The summary also shows segments whose objects have
+ * all been lost.
+ */
 async function summaryOf(
   store: ObjectStore,
   partition: TieredPartition,

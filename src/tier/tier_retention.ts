@@ -28,7 +28,8 @@ export async function retainedFrom(
 /** The partition's segments: those in the store, then those that are only on the disk. */
 function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   for (const part of stored) {
-    // Skips stored segments after a gap. They are also on the disk and must not be counted twice.
+    // Skips stored segments that begin after `copiedTo`, the end of the contiguous uploaded range. Their records are
+    // also on the disk, and must not be counted twice.
     if (part.from > log.copiedTo) continue;
     const newest = part.segment.maxTimestampMs;
     yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };
@@ -42,8 +43,8 @@ function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
 }
 
 /**
- * Estimates the size of a segment's valid range, in bytes. The estimate assumes that the bytes are spread evenly over
- * the segment's offsets.
+ * Estimates the size in bytes of the offsets `from` to `to` in a segment. The estimate assumes that the bytes are
+ * spread evenly over the segment's offsets.
  */
 export function sizeOf({ segment, from, to }: SegmentInForce): number {
   return segment.sizeBytes * (to - from) / (segment.endOffset - segment.baseOffset);

@@ -1,15 +1,15 @@
 /**
- * Time limits for work on a store. Once a limit has passed, other nodes may remove the objects that the work left
- * behind.
+ * Time limits for operations on remote storage. If an upload exceeds its limit, other nodes may remove its incomplete
+ * objects.
  */
 
 export interface TierTimes {
   /** The timeout of a segment upload. */
   readonly copyMs: number;
   /**
-   * The interval at which a leader lists all objects of a partition. An object is removed if two such listings show
-   * that it belongs to no segment. An upload in progress must not be removed in this way. So the interval must exceed
-   * the upload timeout plus the duration of one more request.
+   * The interval at which a leader lists all objects of a partition. An object is removed if it belongs to no segment
+   * in two such listings. The interval must be longer than the upload timeout plus one more request. Otherwise the
+   * objects of an upload in progress could be removed.
    */
   readonly sweepMs: number;
   /** The maximum delay before a stored object appears in listings. */

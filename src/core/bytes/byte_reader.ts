@@ -18,13 +18,13 @@ const TWO_POW_32 = 4294967296;
 export const MAX_ARRAY_ELEMENTS = 1_000_000;
 
 /**
- * The maximum length of a Kafka string, in bytes of UTF-8. The limit exists because a string length is written as an
- * int16, except where it is a varint.
+ * The maximum length of a Kafka string, in bytes of UTF-8. It is the largest int16, because older protocol versions
+ * write the length as an int16. Compact strings have the same limit.
  */
 export const MAX_STRING_BYTES = 32_767;
 /**
- * A string of up to this many input bytes still fits into a Kafka string after it is decoded and encoded again. In the
- * worst case, each byte is invalid and becomes U+FFFD, which takes three bytes.
+ * A string of up to this many bytes cannot exceed {@link MAX_STRING_BYTES} when it is decoded and encoded again. In the
+ * worst case its size triples, because each invalid byte becomes U+FFFD, which takes three bytes.
  */
 const SAFE_STRING_BYTES = 10_922;
 

@@ -10,7 +10,8 @@ import { writeUuid } from "./uuid.ts";
 const TWO_POW_32 = 4294967296;
 
 /**
- * Bytes that can be written directly to their destination, such as a file range that is read into the response buffer.
+ * A source of bytes that writes them directly into the destination buffer. For example, a file range is read directly
+ * into the response buffer.
  */
 export interface BytesSource {
   readonly byteLength: number;
@@ -51,8 +52,8 @@ export class ByteWriter {
    */
   refusesLongStrings = false;
   /**
-   * Selects the kinds of bytes that a source may pass by reference. All other bytes are copied into this writer. By
-   * default, all bytes are copied.
+   * Selects which data this writer may include by reference instead of copying it: data in memory, in files, or both.
+   * By default, the writer copies all data.
    */
   holding: "nothing" | "memory" | "memory, else files" | "memory and files" = "nothing";
   /** The parts that are included by reference, in output order. The caller releases them after sending. */
@@ -98,8 +99,8 @@ export class ByteWriter {
   ensure(length: number): void {
     const needed = this.position + length;
     if (needed <= this.#bytes.length) return;
-    // Grows to a power of two. The capacity then reaches the size limit of pooled buffers exactly, and does not jump
-    // past it.
+    // Grows to a power of two. Only buffers up to a maximum size are pooled for reuse. With powers of two, a growing
+    // buffer reaches exactly that size instead of skipping it.
     const grown = new Uint8Array(2 ** Math.ceil(Math.log2(needed)));
     grown.set(this.#bytes.subarray(0, this.position));
     this.#bytes = grown;
@@ -158,8 +159,8 @@ export class ByteWriter {
   }
 
   /**
-   * Writes an integer as an int64, clamped to the int64 range. So 2^63 is written as 2^63-1, and `readInt64` returns
-   * 2^63 again.
+   * Writes an integer as an int64, clamped to the int64 range. JavaScript rounds the largest int64, 2^63-1, up to 2^63.
+   * The clamping writes that number as 2^63-1 again.
    */
   writeInt64(value: number): void {
     if (!Number.isSafeInteger(value)) {
@@ -329,8 +330,8 @@ export class ByteWriter {
   }
 
   /**
-   * Ends the part that began at `at` and writes its size in front of it. Moves the part if the size needs more than one
-   * byte.
+   * Ends the section that {@link beginSized} began at `at`, and writes the section's size in front of it. One byte was
+   * reserved for the size. If the size needs more bytes, the section is moved.
    */
   endSized(at: number): void {
     assert((this.held.at(-1)?.at ?? 0) <= at, "what is preceded by its size is written as a whole");

@@ -3,7 +3,7 @@
  * values are small. Each value has exactly one representation, so `===`, `<` and `>` work on any two.
  */
 
-/** A number within 2^53-1, or a bigint outside that range. */
+/** An int64: a number if its absolute value is at most 2^53-1, and a bigint otherwise. */
 export type Long = number | bigint;
 
 export const MIN_LONG: Long = -(2n ** 63n);
@@ -17,16 +17,16 @@ export function toLong(value: bigint): Long {
 }
 
 /**
- * Converts an int64 to the nearest number. If the value is already a number, `Number(...)` is not called.
- * JavaScriptCore would endlessly recompile any code that subtracts from the result of that call.
+ * Converts an int64 to the nearest number. Calls `Number(...)` only for a bigint, to avoid a problem in JavaScriptCore:
+ * that engine endlessly recompiles code that subtracts from the result of `Number(...)`.
  */
 export function toNumber(value: Long): number {
   return typeof value === "number" ? value : Number(value);
 }
 
 /**
- * Converts an integer to an int64, clamped to the int64 range. As a JavaScript number, 2^63-1 is rounded to 2^63. The
- * clamping restores the original value.
+ * Converts an integer to an int64, clamped to the int64 range. JavaScript rounds the largest int64, 2^63-1, up to 2^63.
+ * The clamping turns that number back into 2^63-1.
  */
 export function nearestLong(value: number): Long {
   if (Number.isSafeInteger(value)) return value;

@@ -6,7 +6,7 @@ import { isSameList } from "../collections/lists.ts";
 const utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const utf8Encoder = new TextEncoder();
 
-/** The maximum length of a text that is looked up in {@link recent}. */
+/** The maximum length in bytes of a string in the {@link recent} cache. */
 const REMEMBERED_LENGTH = 64;
 const RECENT_COUNT = 256;
 /** A cache of recently decoded short strings. Every request repeats the same names, and creating strings is slow. */
@@ -29,7 +29,7 @@ export function decodeUtf8(bytes: Uint8Array, from: number, to: number): string 
   return recent[place] = text;
 }
 
-/** Whether the bytes, which are all ASCII, spell `text`. */
+/** Whether the bytes, which must all be ASCII, are equal to `text`. */
 function isAscii(text: string, bytes: Uint8Array, from: number, to: number): boolean {
   if (text.length !== to - from) return false;
   for (let index = 0; index < text.length; index++) {

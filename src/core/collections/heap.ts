@@ -5,7 +5,7 @@ export class Heap<T> {
   readonly #before: (a: T, b: T) => boolean;
   readonly #items: T[] = [];
 
-  /** `before` returns whether `a` must come out before `b`; false for equals. */
+  /** `before` returns whether `a` must come out before `b`. It must return false if the two items are equal. */
   constructor(before: (a: T, b: T) => boolean) {
     this.#before = before;
   }

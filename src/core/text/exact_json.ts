@@ -7,8 +7,8 @@ import { type Long, parseLong } from "../bytes/long.ts";
 import { decodeUtf8 } from "../bytes/utf8.ts";
 
 /**
- * Matches every number that JavaScript would format differently. These are negative zero, numbers with an exponent, and
- * numbers with more than 15 digits. It also matches fractions with trailing zeros or many leading zeros.
+ * Matches every JSON number whose text could change if JavaScript parsed and printed it. Examples are negative zero,
+ * exponents, more than 15 digits, and fractions with trailing zeros or many leading zeros.
  */
 const MAY_LOSE_PRECISION = /\d(?:[eE]|\.(?:\d*0(?!\d)|0{6})|[\d.]{15})|-0(?![\d.])/;
 
@@ -58,7 +58,7 @@ export function plainNumber(value: unknown): unknown {
   return value instanceof WrittenNumber ? Number(value.text) : value;
 }
 
-/** Whether a value of JSON is an object. */
+/** Whether a parsed JSON value is an object. */
 export function isFields(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value) &&
     !(value instanceof WrittenNumber);
@@ -67,8 +67,8 @@ export function isFields(value: unknown): value is Readonly<Record<string, unkno
 /** Converts a JSON value to an int64; null if it is not one. */
 export function longOf(value: unknown): Long | null {
   if (Number.isSafeInteger(value)) return value as number;
-  // Parses a large number from its text form. No precision is lost: the JSON parser returns a plain number only if that
-  // number prints with the original digits.
+  // The number is too large to be a safe integer, but `String(value)` still gives its original digits. If the digits
+  // differed, the JSON parser would have returned a `WrittenNumber` instead.
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
   const { whole, hasFraction } = splitNumber(value.text);

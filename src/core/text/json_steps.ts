@@ -54,7 +54,10 @@ function* addFields(target: object, piece: string, level: number): Generator<voi
   setField(target, name, yield* valueIn(piece.slice(colon + 1), level));
 }
 
-/** Whether a piece is a single large item. A piece made of small items never gets this long. */
+/**
+ * Whether a piece of the JSON text is one large item. The length shows this, because a piece with several small items
+ * is always shorter than this limit.
+ */
 function isSingle(piece: string): boolean {
   return piece.length > 2 * STEP_CHARACTERS;
 }

@@ -27,8 +27,8 @@ export function savedText(name: string, bytes: Uint8Array): string {
 }
 
 /**
- * Like `textOfFile`, but falls back to ISO 8859-1 for invalid UTF-8. Use it for files that Java reads in that encoding.
- * It also suits files in which a wrong encoding can affect only comments.
+ * Like `textOfFile`, but falls back to ISO 8859-1 for invalid UTF-8. Use it for files that Java reads in that encoding,
+ * and for files that have non-ASCII characters only in comments.
  */
 export function anyText(bytes: Uint8Array): string {
   return textOfFile(bytes) ?? latin1Of(bytes);

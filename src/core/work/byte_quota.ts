@@ -31,8 +31,8 @@ export class ByteQuota {
   }
 
   /**
-   * The delay before the next transfer may start, in milliseconds. The delay is at most one second. After it, the
-   * caller checks again.
+   * How long to wait before the next transfer, in milliseconds. The value is capped at one second, so the caller must
+   * read it again after waiting.
    */
   get waitMs(): number {
     const rate = this.#rate();

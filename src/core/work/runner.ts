@@ -9,8 +9,8 @@ import type { Turns } from "./turns.ts";
 /** How long work may take in a turn of the event loop, in milliseconds. */
 const TURN_MS = 4;
 /**
- * The time limit in milliseconds for work that starts late. Work is late if other work has already used up the time of
- * the current event loop iteration.
+ * A shorter time slice, in milliseconds. Work gets this slice if other work has already used up {@link TURN_MS} in the
+ * current event loop iteration.
  */
 const LATE_TURN_MS = 0.5;
 /**
@@ -108,8 +108,8 @@ export interface Work {
   /** Returns true once the work is cancelled. It is checked each time the work resumes. */
   readonly isStopped?: () => boolean;
   /**
-   * Called if the work does not finish in its first time slice. The function that it returns is called after the last
-   * step.
+   * Called if the work does not finish in its first time slice. It may return a cleanup function, which is called after
+   * the last step.
    */
   readonly hold?: () => (() => void) | undefined;
 }
@@ -150,8 +150,8 @@ class Run<R> {
   /** The start time of the current time slice. */
   #startMs: number;
   /**
-   * The number of steps since the clock was last read. The clock is read again after `#mayTake` steps. `#lookedMs` is
-   * the last reading.
+   * The number of steps since the clock was last read. When it reaches `#mayTake`, the clock is read again and the time
+   * is stored in `#lookedMs`.
    */
   #taken = 0;
   #mayTake = 1;
@@ -220,8 +220,8 @@ class Run<R> {
     }
     // The waiting time is not counted for this work, because other work may have run during the wait.
     this.#startMs = this.#lookedMs = clock.monotonicMs();
-    // Resumes the remaining time slice instead of starting a new one. Many requests may have waited for the same
-    // promise, and they must not each run for a full slice now.
+    // After the wait, the work gets only the rest of its time slice. Many requests may have waited for the same
+    // promise. If each got a full new slice, together they would block the event loop.
     if (awaited instanceof Promise && this.#isShort) {
       this.#untilMs += this.#startMs - fromMs;
     }

@@ -1,6 +1,6 @@
 /**
- * Merges concurrent calls of a task into shared runs. If a call arrives during a run, it waits for the next run. The
- * current run may already be past the part that the caller needs.
+ * Lets concurrent callers share one run of a task. A call that arrives during a run waits for the next run, because the
+ * current run may miss the caller's latest changes.
  */
 export class SharedRuns {
   readonly #task: () => Promise<void>;

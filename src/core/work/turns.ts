@@ -9,7 +9,7 @@ export const LONG_TURN_MS = 5;
 const MIN_RECORDED_MS = 0.25;
 /** The length of one statistics period, in milliseconds. A recorded duration is kept for one to two periods. */
 const PERIOD_MS = 5 * 60_000;
-/** How many long turns are kept until {@link Turns.explain} needs them. */
+/** The maximum number of long event loop iterations that are remembered between two calls of {@link Turns.explain}. */
 const MAX_RECENT = 128;
 /** The label for event loop delays without a recorded cause. They come from unrecorded work or from other processes. */
 const UNKNOWN = "unknown";
@@ -28,7 +28,7 @@ export class Turns {
   #periodStartMs = 0;
   #before = new Map<string, number>();
   #now = new Map<string, number>();
-  /** The long turns since the last call of {@link explain}. */
+  /** The periods in which work blocked the event loop for long, since the last call of {@link explain}. */
   #recent: Turn[] = [];
   readonly #nextTurn: ((task: () => void) => void) | null;
   #spentMs = 0;
@@ -57,8 +57,9 @@ export class Turns {
   }
 
   /**
-   * Looks for the cause of a timer's delay. The timer was due at `dueMs` and fired at `nowMs`. The longest interval
-   * without recorded work is reported as "unknown". Must be called at regular intervals.
+   * Records how much of a timer's delay is not explained by recorded work. The timer was due at `dueMs` and fired at
+   * `nowMs`. The longest gap between the recorded work in this period is recorded under the name "unknown". Must be
+   * called at regular intervals.
    */
   explain(dueMs: number, nowMs: number): void {
     let explainedToMs = dueMs;
@@ -72,7 +73,10 @@ export class Turns {
     this.#recent = [];
   }
 
-  /** The longest turn for each kind of work in the last five to ten minutes, in milliseconds. */
+  /**
+   * For each kind of work, the longest time that it blocked the event loop in the last five to ten minutes, in
+   * milliseconds.
+   */
   longest(nowMs: number): ReadonlyMap<string, number> {
     this.#forgetOld(nowMs);
     const longest = new Map(this.#before);

@@ -1,8 +1,10 @@
 /**
- * Linux system calls that need fewer copies than the runtimes' own functions. They send from a file to a socket, and
- * receive from a socket directly into the target buffer. The calls are optional. If {@link loadLibc} or the kernel does
- * not support them, every file range is reported as not cached. Only cached data is sent directly, so no file is sent
- * directly in that case. The calls never block, because sockets are non-blocking and the data is cached.
+ * Linux system calls that copy less data than the runtimes' own functions. They send from a file to a socket, and
+ * receive from a socket directly into the target buffer. The calls never block, because sockets are non-blocking and
+ * only file data in the page cache is sent.
+ *
+ * The calls are optional. If {@link loadLibc} or the kernel does not support them, every file range is reported as not
+ * cached, so callers never use sendfile.
  */
 
 import process from "node:process";
@@ -104,9 +106,9 @@ export function cork(socket: number, on: boolean): void {
 const RENO = new TextEncoder().encode("reno");
 
 /**
- * Turns off pacing for a connection within this machine. The default congestion control, such as BBR, may limit the
- * send rate to the estimated bandwidth. On a local connection, that estimate reflects only process scheduling, so
- * pacing just wastes timers.
+ * Turns off TCP pacing for a connection within this machine. Congestion controls such as BBR limit the send rate to the
+ * estimated bandwidth. A local connection has no real bandwidth limit: the estimate only measures scheduling delays. So
+ * pacing brings no benefit there, and its timers cost time.
  */
 export function sendUnpaced(socket: number): void {
   available()?.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, RENO, RENO.length);

@@ -131,8 +131,8 @@ class SqliteDatabase implements Database {
     await this.#folding;
     this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
     if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
-      // Begins the next transaction before the asynchronous checkpoint starts. SQLite's cache may spill to disk during
-      // the checkpoint. Those writes must be part of a transaction, so that they are not committed on their own.
+      // Begins the next transaction before the asynchronous checkpoint starts. Callers may write during the checkpoint,
+      // and SQLite may spill those writes to disk. The open transaction keeps those writes uncommitted.
       this.#run(() => this.#sqlite!.exec("begin"));
       this.#folding = this.#fold().catch((error) => void this.#fail(error));
       await this.#folding;
@@ -161,8 +161,8 @@ class SqliteDatabase implements Database {
       throw this.#errorOf(error);
     } finally {
       sqlite?.close();
-      // Removes a failed database. Its saved checksum no longer matches, because closing the database has checkpointed
-      // the write-ahead log.
+      // Deletes the database after a failure, because it could not be opened again. On closing, SQLite has copied the
+      // write-ahead log into the main file, so the checksum in the `.seal` file no longer matches.
       if (!isKept) rmSync(this.#directory, { recursive: true, force: true });
     }
   }

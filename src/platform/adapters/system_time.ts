@@ -56,7 +56,8 @@ const turnQueue = new TurnQueue({ nextTurn, afterNetwork: nextTurn, nowMs: () =>
 export const systemTimers: Timers = {
   after: (delayMs, task) => new SystemTimer(delayMs, task),
   sleep: (delayMs) => new Promise((resolve) => new SystemTimer(delayMs, resolve)),
-  // Short work skips the queue, because the network is polled before the next iteration of the event loop anyway.
+  // Short work skips `turnQueue`, which exists to let the runtime poll the network. Bun and Node poll before the next
+  // iteration of the event loop anyway.
   yield: (isShort) => isShort === true ? new Promise(nextTurn) : turnQueue.next(),
   turns: new Turns(nextTurn),
 };

@@ -25,9 +25,11 @@ export function localRoute({ host, port }: Address, bound: Address): LocalRoute 
 }
 
 /**
- * Wraps a platform so that its connections and datagrams follow the current `routes`. On a local route, a TLS
- * certificate is accepted if it contains any name that this machine advertises. This is needed because a controller
- * advertises the machine's host name by default, and certificates rarely contain that name.
+ * Wraps a platform so that its connections and datagrams follow the current `routes`.
+ *
+ * On a local route, a TLS certificate is accepted if it contains any host name that this machine advertises. A strict
+ * check would often fail: by default a controller advertises the machine's host name, which certificates rarely
+ * contain.
  */
 export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
   const localOf = (address: Address) =>

@@ -62,8 +62,8 @@ export interface Connection {
    */
   takeChunks?(take: (chunk: Uint8Array<ArrayBuffer>) => boolean): Promise<boolean>;
   /**
-   * Only on some networks: reads available data into `target` without waiting, and returns its length. A result of 0
-   * does not signal the end of the stream. Either no data is available yet, or {@link read} will report the reason.
+   * Reads the available data into `target` without waiting, and returns its length. Only some networks have this
+   * method. A result of 0 means no data yet, the end of the stream, or an error. Call {@link read} to find out which.
    */
   readNow?(target: Uint8Array): number;
   /** Writes all of `bytes`. Resolves when the operating system has accepted them, after which `bytes` may be reused. */
@@ -79,8 +79,8 @@ export interface Connection {
    */
   writeFile?(before: Uint8Array, range: FileRange, behind: Uint8Array): Promise<void>;
   /**
-   * Set if {@link writeFile} copies through memory in small parts. Data that is already in memory is then better sent
-   * from memory.
+   * Set if {@link writeFile} is not zero-copy, but reads the file into small buffers. Callers that already have the
+   * data in memory should then use {@link write} instead.
    */
   readonly copiesFiles?: true;
   /**

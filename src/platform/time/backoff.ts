@@ -7,7 +7,10 @@ export interface BackoffOptions {
   readonly maxMs: number;
 }
 
-/** The maximum retry back-off of producers and consumers. It does not apply if their initial back-off is longer. */
+/**
+ * The maximum retry back-off of producers and consumers. The limit is ignored if the configured initial back-off is
+ * longer.
+ */
 export const MAX_RETRY_MS = 1_000;
 /** The jitter: each back-off varies randomly by up to this fraction, up or down. */
 const JITTER = 0.2;

@@ -4,7 +4,7 @@ import { backoffMs, MAX_RETRY_MS } from "./backoff.ts";
 import type { Platform } from "../platform.ts";
 
 export interface RetryOptions {
-  /** The time limit for starting the last attempt, in milliseconds from the start. Unlimited by default. */
+  /** No attempt starts later than this many milliseconds after the retries began. Unlimited by default. */
   readonly timeoutMs?: number;
   /** The first back-off, in milliseconds. */
   readonly backoffMs?: number;

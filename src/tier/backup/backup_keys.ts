@@ -1,6 +1,6 @@
 /**
- * The key prefix of backups. Rebuilding a cluster needs these backups as well as the segments. The prefix never
- * collides with a topic's folder name.
+ * The key prefix of the backups in remote storage. A lost cluster is rebuilt from these backups and the stored
+ * segments. The prefix never collides with a topic's folder name.
  */
 
 export const BACKUP = "backup/";

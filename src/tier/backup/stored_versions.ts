@@ -1,8 +1,10 @@
 /**
- * Stores successive versions of a backup file. Each version is named `TERM_EPOCH-OFFSET.checkpoint` and is stored in
- * the file's folder. Only versions from the terms of this cluster's history count. They are ordered by term, then
- * epoch, then offset, and the last one is current. This ignores versions from a deposed writer, and versions from a
- * period that a restore has discarded.
+ * Stores successive versions of a backup file. Each version is an object named `TERM_EPOCH-OFFSET.checkpoint` in the
+ * file's folder. TERM is the controller term in which the version was written.
+ *
+ * The current version is the last one in the order of term, epoch and offset. So a late write by a former leader never
+ * becomes current. Versions are ignored if this cluster's metadata does not list their term. For example, a restored
+ * cluster ignores the terms that the original cluster began later.
  */
 
 import { compareTexts } from "../../core/collections/lists.ts";
@@ -52,8 +54,8 @@ export class StoredVersions {
     }
     const whole = versionsIn([...keys.add(key)], rights.history);
     const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
-    // Removes only older versions. If this node does not know a version's term yet, that version sorts as newer and is
-    // kept.
+    // Removes only older versions. A version may come from a newer controller term that this node has not heard of yet.
+    // Such a version sorts as newer and is kept.
     for (const old of keys) {
       if (compareVersions(old, oldest) >= 0 || !rights.mayRemove(old)) continue;
       await store.remove(old);
@@ -71,8 +73,8 @@ function compareVersions(a: string, b: string): number {
 }
 
 /**
- * Returns the keys of the complete versions that belong to `history`, oldest first. Keys written by earlier releases
- * have no term.
+ * Returns the keys of the complete versions that were written in one of the controller terms of `history`, oldest
+ * first. The term is optional in a key, because earlier releases wrote none.
  */
 function versionsIn(keys: readonly string[], history: History): string[] {
   return keys.filter((key) => /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/.test(key) && history.owns(key))

@@ -8,7 +8,7 @@ export class ListingSchedule {
   readonly #times: TierTimes;
   /**
    * The time of the first listing attempt, on the monotonic clock. The next two fields hold the times of the last
-   * listing and the last sweep.
+   * listing and of the last periodic full listing.
    */
   #firstMs: number | null = null;
   #lastMs = -Infinity;
@@ -27,8 +27,8 @@ export class ListingSchedule {
   }
 
   /**
-   * Whether the store was listed late enough to show all objects that former leaders stored. An early listing may lack
-   * some, because a store may list new objects with a delay.
+   * Whether a listing has run at least `listingMs` after the first one. A store may list new objects with that much
+   * delay. So only this later listing certainly shows all objects that former leaders stored.
    */
   get hasWaited(): boolean {
     return this.#hasListedAgain;
@@ -51,9 +51,9 @@ export class ListingSchedule {
   }
 
   /**
-   * Whether a listing is due. There are three reasons for a listing. A periodic full listing (a sweep) finds leftover
-   * and vanished objects. The first listing may be incomplete, so a second one follows soon. While records are missing,
-   * listings are more frequent, because somebody may restore the records.
+   * Whether the partition's objects should be listed now. A periodic full listing finds leftover and vanished objects.
+   * The first listing may be incomplete, so a second one follows soon. While records are missing (`hasGaps`), listings
+   * are more frequent, because somebody may restore the records.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
     const isWatching = !this.#hasListedAgain || this.#hasDoubt || hasGaps;

@@ -13,14 +13,14 @@ export const INDEXES = ".indexes";
 /** The suffix of the manifest, which is stored last and removed first. */
 export const MANIFEST = ".rsm-manifest";
 
-// The following objects exist only in Sluice, not in Aiven's plugin. Their names begin with a letter, so they are
-// listed after all segments. The exception is start markers from earlier releases, whose names begin with their offset.
+// The following objects exist only in Sluice, not in Aiven's plugin. Their names begin with a letter, so a listing
+// returns them after all segments. Earlier releases of Sluice began the name of a start marker with its offset instead.
 
 /** The suffix of a start marker: an empty object whose name contains the partition's start offset. */
 const START = ".log-start";
-/** The suffix of a list of objects that a leader has discarded. */
+/** The suffix of an object that lists the stored records and start markers that readers must ignore. */
 export const DISCARDS = ".discards";
-/** The name of the summary of a partition's manifests. */
+/** The name of the object that summarizes all manifests of a partition. */
 export const SUMMARY = "summary.json";
 
 /** A partition whose segments are stored. */

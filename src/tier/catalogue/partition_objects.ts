@@ -14,10 +14,12 @@ export type SegmentObjects = { [Part in SegmentPart]?: StoredObject };
 export interface PartitionObjects {
   /** The objects of each segment, by the segment's key without a suffix. */
   readonly segments: ReadonlyMap<string, SegmentObjects>;
-  /** The keys of start markers. */
+  /** The keys of the start markers, which are empty objects that record the partition's start offset. */
   readonly starts: readonly string[];
   readonly discards: readonly StoredObject[];
-  /** The keys of objects that another copy of the cluster has stored. Their terms are not in this cluster's history. */
+  /**
+   * The keys of the objects that another cluster with the same id has stored, such as a restored copy of this cluster.
+   */
   readonly foreign: readonly string[];
   /** The keys of all other objects, such as unfinished uploads. */
   readonly others: readonly string[];

@@ -38,8 +38,8 @@ export async function removeSegment(
 }
 
 /**
- * Tracks and removes orphans: objects that no segment needs. Such an object may belong to an upload in progress, so it
- * is removed only if it is still an orphan one sweep interval later.
+ * Tracks and removes orphans: objects that no segment needs. An upload in progress also looks like an orphan. So an
+ * object is removed only if it is still an orphan `sweepMs` after it was first seen.
  */
 export class Orphans {
   readonly #parts: RemovalParts;

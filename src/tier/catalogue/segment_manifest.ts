@@ -53,7 +53,7 @@ export interface TieredSegment extends SegmentEntry {
  * chunks.
  */
 const CHUNK_BYTES = 4 * 1024 * 1024;
-/** The maximum size of an index, so that a foreign manifest cannot demand too much memory. */
+/** The maximum size of an index. The limit prevents a manifest from another program from causing a huge allocation. */
 const MAX_INDEX_BYTES = 256 * 1024 * 1024;
 /** The maximum size of a manifest. A real manifest is about a page of text, so a larger object cannot be one. */
 export const MAX_MANIFEST_BYTES = 1024 * 1024;
@@ -78,8 +78,8 @@ export function encodeManifest(partition: TieredPartition, segment: TieredSegmen
       brokerId: segment.brokerId,
       eventTimestampMs: segment.copiedMs,
       segmentLeaderEpochs: Object.fromEntries(segment.epochs.map((one) => [one.epoch, one.startOffset])),
-      // The index checksums go into `remoteLogSegmentMetadata`, because Aiven's plugin never reads that object. The
-      // plugin rejects unknown fields everywhere else.
+      // The index checksums go into the JSON field `remoteLogSegmentMetadata`, because Aiven's plugin never reads that
+      // field. Anywhere else in the manifest, the plugin would reject them as unknown fields.
       indexChecksums: Object.fromEntries(INDEX_PARTS.map((part) => [part, indexes[part]?.crc])),
     },
   }));

@@ -12,14 +12,14 @@ import { getIfPresent, type ObjectStore } from "../store/object_store.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 
 export interface Summary {
-  /** The term of the cluster's history in which the summary was stored. */
+  /** The controller term in which the summary was stored. It identifies the cluster that wrote the summary. */
   readonly term: string;
   /**
-   * The first offset that the store is known to have held. Any later record counts as missing if it has disappeared and
-   * no deletion was recorded.
+   * The lowest offset that the store is known to have held. If a record at or after this offset disappears without a
+   * recorded deletion, it is reported as missing.
    */
   readonly firstOffset: number;
-  /** The names of the start markers. */
+  /** The names of the start markers, which are empty objects that record the partition's start offset. */
   readonly starts: readonly string[];
   readonly segments: readonly SegmentEntry[];
 }
@@ -41,8 +41,8 @@ export function encodeSummary(summary: Summary): Uint8Array {
 }
 
 /**
- * Reads a partition's summary. Returns null if `history` has no summary. Returns an error message if the summary is
- * corrupt. Throws StoreError.
+ * Reads a partition's summary. Returns null if the summary is missing, or if its controller term is not in `history`.
+ * Returns an error message if the summary is corrupt. Throws StoreError.
  */
 export async function readSummary(
   store: ObjectStore,
@@ -60,9 +60,10 @@ export async function readSummary(
 }
 
 /**
- * Whether Apache Kafka stored any of the `newer` segments. These are the segments that the summary does not list. If
- * Kafka stored one, the summary cannot prove that records were lost. Kafka's retention may have deleted them, because
- * it leaves no start marker.
+ * Whether Apache Kafka uploaded any segment in `newer`, the segments that the summary does not list yet.
+ *
+ * If so, Kafka has led the partition, and its retention may have deleted older segments. Kafka does not record such
+ * deletions in the store. So a segment that is in the summary but no longer in the store must not be reported as lost.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
   return newer.some(({ id }) => fieldsOfId(id) === null);

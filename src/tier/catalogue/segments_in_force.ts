@@ -1,10 +1,10 @@
 /**
- * Decides which of a partition's stored segments hold its records. Segments can overlap for three reasons. First, each
- * leader ends its segments at different offsets. Second, a deposed leader may still have been copying. Third, after an
- * unclean election, some stored records no longer belong to the partition.
+ * Decides which stored segment to read for each offset of a partition. Segments can overlap for three reasons. First,
+ * each leader ends its segments at different offsets. Second, a former leader may still have been uploading. Third,
+ * after an unclean election, some stored records no longer belong to the partition.
  *
- * Leader epochs resolve the overlaps. A later leader's records replace those of earlier leaders, from the later
- * leader's first offset on.
+ * Leader epochs resolve the overlaps. A later leader's records replace the records of earlier leaders, starting at the
+ * later leader's first offset.
  */
 
 import type { OffsetRange } from "../../log/damage/integrity.ts";
@@ -29,15 +29,18 @@ export interface Lineage {
 }
 
 /**
- * A `Lineage` that accepts all epochs, for callers without a leader's log. Each epoch then ends where a later epoch
- * begins.
+ * A `Lineage` for callers that have no leader's log to compare segments with. It accepts every leader epoch, so a
+ * segment is cut off only where a segment with a later epoch begins.
  */
 export const ANY_LINEAGE: Lineage = {
   epochs: { endOffsetFor: (epoch) => ({ epoch, endOffset: Infinity }) },
   logEndOffset: Infinity,
 };
 
-/** Returns the valid offset ranges of the `stored` segments, in ascending order and without overlaps. */
+/**
+ * Resolves the overlaps between the `stored` segments. Returns the segments to read, each with the offset range to read
+ * from it, in ascending order.
+ */
 export function segmentsInForce<S extends SegmentEntry>(
   stored: readonly S[],
   lineage: Lineage,
@@ -94,8 +97,8 @@ export function indexOfOffset(inForce: readonly SegmentInForce[], offset: number
 }
 
 /**
- * Returns the first valid offset of a segment, which is the start of its first epoch. This is above the base offset if
- * the segment's first records were deleted before the upload.
+ * Returns the first offset to read from a segment, which is the start offset of its first leader epoch. This is above
+ * the base offset if the segment's first records were deleted before the upload.
  */
 export function startOf({ baseOffset, epochs }: SegmentEntry): number {
   return Math.max(baseOffset, epochs[0]!.startOffset);

@@ -40,30 +40,33 @@ export interface StoredSegmentsParts extends RemovalParts {
 }
 
 /**
- * The minimum number of known segments that a partial listing covers. Each segment has three objects, so all these
- * objects fit on one page of the listing.
+ * A partial listing covers at least this many of the newest known segments. Each segment has three objects, so the
+ * objects of this many segments fit on one page of a listing.
  */
 const LISTED_SEGMENTS = 250;
 /**
- * Limits how outdated the stored summary may be. The number of segments divided by this value is the allowed number of
- * unsaved changes. At most {@link MAX_UNSUMMARIZED} changes are allowed.
+ * Limits how outdated the summary object may be. The summary may lack one change for every this many segments, and at
+ * most {@link MAX_UNSUMMARIZED} changes. With more changes, it is stored again.
  */
 const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
 
 export class StoredSegments {
-  /** The start offset of the partition, according to its start markers in the store. */
+  /** The start offset of the partition, as recorded in the store by the `.log-start` marker objects. */
   start = 0;
   /** The lowest offset that the store is known to have held; Infinity if none is known. */
   firstOffset = Infinity;
   /**
-   * Whether a summary has confirmed `firstOffset`. If not, earlier segments may exist that the store has not listed
-   * yet.
+   * Whether `firstOffset` comes from the partition's summary object. If it comes only from a listing, earlier segments
+   * may exist, because a store may list new objects with a delay.
    */
   isFirstOffsetCertain = false;
-  /** The segments that lack an object, as of the last listing. */
+  /** The segments whose batches, indexes or manifest were missing in the last listing. */
   readonly incomplete: ListedSegments["incomplete"] = new Map();
-  /** The keys of manifests and indexes that a read has found corrupt, until they are repaired or proved valid. */
+  /**
+   * The keys of the manifests and indexes that appeared corrupt during a read. A key is removed when its object is
+   * repaired or proves to be valid.
+   */
   readonly suspects = new Set<string>();
   readonly #parts: StoredSegmentsParts;
   readonly #partition: TieredPartition;
@@ -89,7 +92,10 @@ export class StoredSegments {
     this.#orphans = new Orphans(parts);
   }
 
-  /** All segments, with their discarded records cut off. Returns the same array until something changes. */
+  /**
+   * All segments, shortened to exclude the records that a leader has marked as discarded. Returns the same array until
+   * something changes.
+   */
   get all(): readonly SegmentEntry[] {
     return this.#counting ??= withoutDiscarded(this.#byKey, this.#discards);
   }
@@ -99,8 +105,8 @@ export class StoredSegments {
   }
 
   /**
-   * Whether the cluster's history has gained a term since the last listing, and that listing ignored objects of this
-   * term as foreign.
+   * Whether the last listing wrongly ignored objects as belonging to another cluster. This happens if the objects come
+   * from a new controller term that this node learned about only after the listing.
    */
   get isHistoryChanged(): boolean {
     return [...this.#foreignTerms].some((term) => this.#parts.rights.history.has(term));
@@ -140,9 +146,9 @@ export class StoredSegments {
   }
 
   /**
-   * Updates the known state from a listing of the store. The listing covers the newest segments, and all segments that
-   * have records at or after `offset`. Older segments are known from the summary. If `offset` is 0, the listing covers
-   * everything and also finds orphans. Throws StoreError.
+   * Lists the store and updates the known state. The listing covers the newest segments, and all segments that have
+   * records at or after `offset`. Older segments are taken from the partition's summary object. If `offset` is 0, the
+   * listing covers everything, and also finds the objects that no segment needs. Throws StoreError.
    */
   async list(offset: number): Promise<void> {
     this.#followHistory();
@@ -159,8 +165,8 @@ export class StoredSegments {
       start: this.start,
       suspects: this.suspects,
     });
-    // Forgets the segments that the listing did not find. Only segments that were known before the listing are checked,
-    // so that concurrent uploads are not affected.
+    // Forgets the segments that the listing did not find. A segment that was uploaded during the listing is kept,
+    // because the listing may have missed it.
     for (const key of inRange.keys()) {
       if (!found.segments.has(key) && this.#byKey.delete(key)) this.#onChanged();
     }
@@ -186,8 +192,9 @@ export class StoredSegments {
   }
 
   /**
-   * Resets all state when a term has disappeared from the history. This can happen on a read-only node, because it
-   * adopts the history of the cluster that currently writes to the store.
+   * Resets all state if the cluster's list of controller terms has lost a term, because the objects of that term are no
+   * longer valid. This can happen on a read-only node, which uses the terms of the cluster that writes to the store. A
+   * restored cluster with different terms may take over as that writer.
    */
   #followHistory(): void {
     const [before, { history }] = [this.#history, this.#parts.rights];
@@ -293,8 +300,8 @@ export class StoredSegments {
   }
 
   /**
-   * Removes earlier start markers. Also removes the objects that no segment needs, unless `keepsOrphans` is set. Throws
-   * StoreError.
+   * Removes the outdated markers of the partition's start offset. Also removes the objects that no segment needs,
+   * unless `keepsOrphans` is set. Throws StoreError.
    */
   async removeNeedless({ keepsOrphans }: { readonly keepsOrphans: boolean }): Promise<void> {
     for (const key of this.#starts) {

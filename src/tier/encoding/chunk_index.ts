@@ -76,11 +76,11 @@ export function encodeChunkIndex(index: ChunkIndex, isCompressed: boolean): obje
 }
 
 /**
- * Encodes the chunk sizes for a manifest. The result is compressed with zstd and then Base64-encoded.
+ * Encodes the chunk sizes for a manifest, then applies zstd and Base64.
  *
- * Each size except the last is stored as its difference from a base, which is the smallest of these sizes. The fields
- * are: the count, the base, the byte width of a difference, the differences, and the last size in full. If there is
- * only one size, it directly follows the count.
+ * The layout is: the number of sizes, a base value, the byte width of a difference, the differences, and the last size
+ * in full. Each size except the last is stored as its difference from the base, which is the smallest of these sizes.
+ * If there is only one size, the layout is just the number 1 and that size.
  */
 function encodeSizes(sizes: readonly number[]): string {
   const [last, others] = [sizes.at(-1) ?? 0, sizes.slice(0, -1)];

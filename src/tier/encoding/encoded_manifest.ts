@@ -1,6 +1,7 @@
 /**
- * The manifests of compressed and encrypted segments. The rest of the broker sees only manifests of plain segments.
- * This module removes the encoding fields on reading, and adds them again before a manifest is stored.
+ * Converts the manifests of compressed and encrypted segments, so that the rest of the broker sees only manifests of
+ * plain segments. The compression and encryption fields are removed when a manifest is read, and added before it is
+ * stored.
  */
 
 import { fromBase64, toBase64 } from "../../core/bytes/base64.ts";

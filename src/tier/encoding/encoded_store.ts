@@ -1,6 +1,6 @@
 /**
- * A store whose segments may be compressed and encrypted, in the format of Aiven's open-source plugin for Kafka. The
- * rest of the broker sees them as they were on the disk: ranges, sizes and manifests are those of plain segments.
+ * A store whose segments may be compressed and encrypted, in the format of Aiven's open-source plugin for Kafka. This
+ * is hidden from the rest of the broker: byte ranges, sizes and manifests all refer to the original, plain segment.
  */
 
 import { concatenate } from "../../core/bytes/bytes.ts";
@@ -95,8 +95,8 @@ export class EncodedStore extends StoreLayer {
   }
 
   /**
-   * Reads a manifest, remembers the segment's encoding, and returns the manifest in plain form. `range` refers to the
-   * stored bytes, not the returned ones.
+   * Reads a manifest and remembers how its segment is compressed and encrypted. Returns the manifest converted to that
+   * of a plain segment. `range` selects bytes of the stored manifest, before the conversion.
    */
   async #manifest(key: string, range?: ObjectRange): Promise<Uint8Array> {
     const { plain, encoding } = plainManifest(await this.below.get(key, range));

@@ -1,7 +1,7 @@
 /**
- * The marker at the end of a backup copy of a segment's encoding parameters. This copy is appended to the index object,
- * so that the batches stay readable if the manifest is lost. Aiven's plugin never sees the copy, because it reads only
- * the byte ranges of the indexes.
+ * Keeps a second copy of a segment's compression and encryption parameters, so that the batches stay readable if the
+ * manifest is lost. The copy is appended to the index object and ends with a marker. Aiven's plugin never sees the
+ * copy, because it reads only the byte ranges of the indexes.
  */
 
 import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -12,8 +12,8 @@ const MARK = encodeUtf8("sluice-encoding-1");
 const LENGTH_BYTES = 4;
 
 /**
- * Appends a copy of the encoding to the indexes. The copy is a manifest that contains only the encoding. The manifest's
- * length and a marker follow it.
+ * Appends a copy of the compression and encryption parameters to the indexes. The copy is a manifest with only these
+ * parameters, followed by the manifest's length and a marker.
  */
 export function withEncodingCopy(
   indexes: Uint8Array,

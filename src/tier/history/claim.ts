@@ -1,6 +1,6 @@
 /**
- * The claim is the object `clusters/CLUSTERID.writer`. It works as a lease that says which copy of a cluster may write
- * to the store.
+ * The claim is the object `clusters/CLUSTERID.writer`. It is a lease on the right to write to the store. The lease is
+ * needed because a restored or rebuilt cluster has the same id as the original, and both may be running.
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
@@ -21,15 +21,15 @@ export const MAX_RENEWAL_MS = 10_000;
 const STATES = ["tentative", "firm", "released"] as const;
 
 export interface Claim {
-  /** The terms of the writing cluster's history, oldest first. */
+  /** The controller terms of the cluster that holds the claim, oldest first. They identify that cluster. */
   readonly terms: readonly string[];
   readonly state: (typeof STATES)[number];
   /** A random value that changes with each renewal of the claim. */
   readonly renewal: string;
   readonly renewalMs: number;
   /**
-   * The time and term at which this cluster replaced another copy of the cluster as the store's writer. Null if that
-   * never happened.
+   * The time and the controller term at which this cluster took the store over from another cluster with the same id.
+   * Null if that never happened.
    */
   readonly takeover: { readonly wallMs: number; readonly term: string } | null;
 }
@@ -57,8 +57,8 @@ export async function readClaim(store: ObjectStore, clusterId: string): Promise<
 }
 
 /**
- * Reads the history of the writing cluster from its claim, for callers that have no cluster metadata. Throws
- * StoreError.
+ * Reads the controller terms of the cluster that writes to the store, from the object `clusters/CLUSTERID.writer`. This
+ * is for callers that have no cluster metadata. Throws StoreError.
  */
 export async function readHistory(store: ObjectStore, clusterId: string): Promise<History> {
   try {
@@ -72,7 +72,7 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
   }
 }
 
-/** Merges the histories of all clusters that share a store. Throws StoreError. */
+/** Returns the controller terms of all clusters that share a store, merged into one history. Throws StoreError. */
 export async function readHistories(store: ObjectStore): Promise<History> {
   const marks = await clustersIn(store);
   const histories = await Promise.all(marks.map((clusterId) => readHistory(store, clusterId)));

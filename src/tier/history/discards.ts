@@ -1,7 +1,7 @@
 /**
- * A leader's decision that certain stored objects are not part of its partition. A leader makes this decision after an
- * unclean election, or after a restore within a term. The decision is stored next to the objects, so that it also
- * applies to readers that lack the leader's log.
+ * A `.discards` object lists stored records that are no longer part of their partition. A leader writes it when its log
+ * differs from the store, after an unclean election or a restore of the cluster. Readers that do not have the leader's
+ * log then also know which records to ignore.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -17,8 +17,8 @@ import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
 import { startOf } from "../catalogue/segments_in_force.ts";
 
 /**
- * For each segment, the first offset of its discarded records. The key is the object name without folder and suffix. A
- * discarded start marker has the value 0.
+ * Maps each segment to the offset from which its records must be ignored. The key is the object name without folder and
+ * suffix. A key may also name a `.log-start` marker that must be ignored; its value is 0.
  */
 export type Discards = ReadonlyMap<string, number>;
 

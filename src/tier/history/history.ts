@@ -1,10 +1,11 @@
 /**
- * Identifies the copy of a cluster that stored an object. A history is a cluster's list of terms. Each object's name
- * has an id, and that id contains the term in which the object was stored.
+ * Tells which cluster stored an object, when a cluster and its restored copy have the same cluster id. Each active
+ * controller begins a term with a random id, and a cluster's list of terms is called its history. An object belongs to
+ * a cluster if it was stored in one of that cluster's terms.
  *
- * The id is a version 8 UUID. It holds the term (6 bytes), a mark (2 bytes), the CRC of a segment's last batch (4
- * bytes), and 4 random bytes. Kafka and earlier releases of Sluice generate version 4 UUIDs. Their objects belong to
- * every history.
+ * The term is part of the id in the object's name. That id is a version 8 UUID. It holds the term (6 bytes), a fixed
+ * mark (2 bytes), the CRC of a segment's last batch (4 bytes), and 4 random bytes. Kafka and earlier releases of Sluice
+ * generate version 4 UUIDs, which have no term. Every cluster accepts such objects.
  */
 
 import { toHex } from "../../core/bytes/hex.ts";
@@ -42,8 +43,8 @@ export function fieldsOfId(id: Uuid): IdFields | null {
 }
 
 /**
- * The term in which an object was stored; {@link NO_TERM} if its key has no term. The name of a backup begins with its
- * term.
+ * Returns the controller term in which an object was stored; {@link NO_TERM} if its key has no term. A backup has the
+ * term at the start of its name, and other objects have it in their id.
  */
 export function termOfKey(key: string): string {
   if (key.startsWith(BACKUP)) return /\/([0-9a-f]{12})_[^/]*$/.exec(key)?.[1] ?? NO_TERM;
@@ -70,12 +71,12 @@ export class History {
     return this === History.ANY || term === NO_TERM || this.#terms.has(term) || isForgotten(term, this.terms);
   }
 
-  /** Whether this history continues an earlier history without discarding any part of it. */
+  /** Whether this history contains all controller terms of `earlier`. */
   continues(earlier: History): boolean {
     return earlier === this || earlier.terms.every((term) => this.has(term));
   }
 
-  /** Whether an object belongs to this history. */
+  /** Whether an object was stored in one of the controller terms of this history. */
   owns(key: string): boolean {
     return this.has(termOfKey(key));
   }

@@ -1,7 +1,7 @@
 /**
- * Compares stored segments with a local log. Within one term of the cluster's history, an offset and a leader epoch
- * identify a record. Across terms they do not, because a restored cluster reuses epochs for different records. So for
- * segments of earlier terms, the CRC of a batch is compared too.
+ * Compares stored segments with a local log. For a segment from the current controller term, comparing offsets and
+ * leader epochs is enough. A segment from an earlier term may predate a restore of the cluster, and a restored cluster
+ * reuses leader epochs for different records. So for such a segment, the CRC of a batch is compared too.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -43,15 +43,16 @@ export async function divergingSegments(
   const { log } = comparison;
   const found: Divergence[] = [];
   /**
-   * The terms that are known to match the log. Segments are checked newest first. Once one batch of a term matches, all
-   * earlier records of that term match too.
+   * The controller terms whose stored records are known to match the log. Segments are checked newest first. If one
+   * batch matches, all earlier records from the same term match too, and need no CRC check.
    */
   const matching = new Set([currentTerm]);
   const overlapping = segments.filter(({ endOffset }) => endOffset > log.logStartOffset);
   for (const segment of overlapping.sort((a, b) => b.endOffset - a.endOffset)) {
     const fields = fieldsOfId(segment.id);
     const term = fields?.term ?? NO_TERM;
-    // Skips a segment that a later leader has stored. This leader is deposed but does not know it yet.
+    // Skips a segment that a later leader has stored. In that case this broker is no longer the leader, but does not
+    // know it yet.
     if (term === currentTerm && lastEpoch(segment) > log.epochs.latestEpoch) continue;
     const from = Math.max(startOf(segment), log.logStartOffset);
     let offset = endOfSameEpochs(segment, log, from);

@@ -1,4 +1,7 @@
-/** A new leader reconciles its log with its store, before it copies or deletes anything. */
+/**
+ * A new leader compares its log with remote storage and resolves the differences, before it uploads or deletes
+ * anything.
+ */
 
 import type { Logger } from "../../core/logger.ts";
 import { baseOffsetOf, LOG, stemOf } from "../catalogue/object_keys.ts";
@@ -57,8 +60,8 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
       end = Math.max(end, (await BatchSurvey.of(store, surveyed, log.context)).segment.endOffset);
     } catch (error) {
       if (!(error instanceof DamagedObjectError)) throw error;
-      // The corrupt object is kept. The log resumes just after the object's first offset, so that this offset is later
-      // reported as missing.
+      // The object is corrupt, so its end offset is unknown. The new log starts one offset after the object's base
+      // offset. This leaves a gap, so the loss is reported later. The object itself is kept.
       end = baseOffsetOf(key) + 1;
     }
   }

@@ -1,15 +1,16 @@
-/** The rights of a node in its cluster's store. */
+/** Whether a node may write and remove objects in its cluster's store. */
 
 import { StoreError } from "../store/object_store.ts";
 import type { History } from "./history.ts";
 
 /**
- * Thrown when this cluster must not write to the store, because another copy of the cluster is or may be the writer.
+ * Thrown when this cluster must not write to the store, because another cluster with the same id may be writing there.
+ * That happens when one cluster was restored or rebuilt from the other.
  */
 export class NotWriterError extends StoreError {}
 
 export interface StoreRights {
-  /** This cluster's history. Only objects that were stored in one of its terms are used. */
+  /** This cluster's list of controller terms. Objects that were stored in any other term are ignored. */
   readonly history: History;
   /**
    * Resolves if this cluster may write to the store. Otherwise throws {@link NotWriterError}, or StoreError if the

@@ -1,7 +1,7 @@
 /**
- * A store wrapper that lets only one copy of a cluster write, by holding a lease object (the claim). Each node reads
- * the claim regularly, and renews it unless another node has already done so. README.md in the parent folder explains
- * takeovers.
+ * A store wrapper that lets only one cluster write, even if a restored copy with the same cluster id is running too.
+ * The writing cluster holds a lease object, called the claim. Each node reads the claim regularly, and renews it unless
+ * another node has already done so. README.md in the parent folder explains how one cluster takes over from another.
  */
 
 import { DecodeError } from "../../core/errors.ts";
@@ -21,17 +21,17 @@ export interface WriterStoreParts {
   readonly platform: Pick<Platform, "clock" | "random">;
   readonly logger: Logger;
   /**
-   * Whether the node starts from a different directory than before. If so, it may be a copy, and the original node may
-   * come back.
+   * Whether the node starts from a different data directory than before. If so, the directory may be a copy, and the
+   * node with the original directory may start again.
    */
   readonly isCopy: boolean;
   readonly history: () => History;
-  /** True while this node's metadata are certainly recent. */
+  /** True while this node is certain that its cluster metadata is up to date. */
   readonly isInTouch: () => boolean;
   readonly renewalMs: () => number;
   /**
-   * Whether the objects that existed before a takeover are still protected from removal. `takeoverMs` is the time of
-   * that takeover.
+   * Whether the former writer's objects must still be kept, after this cluster took the store over from another
+   * cluster. `takeoverMs` is the time of the takeover.
    */
   readonly isHeld: (takeoverMs: number) => boolean;
 }
@@ -42,8 +42,8 @@ export interface WriterStoreParts {
  */
 const LEASE_RENEWALS = 4;
 /**
- * The wait before a takeover if the other writer was seen alive, as a number of leases without a renewal. The wait is
- * long, because that writer may only be restarting.
+ * If another cluster was seen renewing its lease, this cluster takes the store over only after this many lease periods
+ * without a renewal. The wait is long, because the other cluster may only be restarting.
  */
 const RIVAL_LEASES = 15;
 
@@ -51,13 +51,19 @@ type Decision = Pick<Claim, "state" | "takeover">;
 
 export class WriterStore extends StoreLayer implements StoreRights {
   readonly #parts: WriterStoreParts;
-  /** This cluster's claim as of the last check; null if another copy of the cluster holds the claim. */
+  /**
+   * This cluster's claim (its write lease) as of the last check; null if another cluster with the same id holds the
+   * claim.
+   */
   #own: Claim | null = null;
-  /** The start of the last complete check. All times here are monotonic. */
+  /** The time at which the last complete check of the write lease began. All times in this class are monotonic. */
   #checkedMs = -Infinity;
   #checkedTerm = NO_TERM;
   #tentativeSinceMs = Infinity;
-  /** The claim's last seen renewal value, and the time when that value was first seen. */
+  /**
+   * The random `renewal` value that the lease object had at the last check, and the time when that value was first
+   * seen.
+   */
   #seen: { readonly renewal: string; readonly sinceMs: number } | null = null;
   /**
    * The longest renewal interval of all claims seen so far. The former writer may be configured with a different
@@ -65,7 +71,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
    */
   #slowestRenewalMs = 0;
   #damagedSinceMs = Infinity;
-  /** The last term in which this process had the claim. */
+  /** The last controller term in which this process held the write lease. */
   #claimedTerm = NO_TERM;
   #hasRival = false;
   #checking: Promise<void> | null = null;
@@ -125,12 +131,15 @@ export class WriterStore extends StoreLayer implements StoreRights {
     }
   }
 
-  /** Reads the claim, and renews or acquires it if possible. Call it every `renewalMs`. Throws StoreError. */
+  /**
+   * Reads the write lease (the claim), and renews or acquires it if possible. Call this method every `renewalMs`.
+   * Throws StoreError.
+   */
   check(): Promise<void> {
     return this.#checking ??= this.#check().finally(() => this.#checking = null);
   }
 
-  /** Gives the claim up, so that the next writer need not wait. Throws StoreError. */
+  /** Releases the write lease, so that the next writer need not wait for it to expire. Throws StoreError. */
   async release(): Promise<void> {
     if (this.#own === null) return;
     await this.check();
@@ -154,8 +163,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
-    // Records the check before renewing the claim. If the store is full, it rejects the renewal, but this node must
-    // still be allowed to remove objects.
+    // Saves the result of the check before renewing the lease. A full store rejects the renewal, and this node must
+    // then still be allowed to remove objects to free space.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
     if (decision === null || isOwn && isRenewed && decision.state === claim.state) return;
     this.#onChecked(await this.#write(decision, history), { beganMs, history });
@@ -174,8 +183,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Reads the claim, and throws if it is corrupt. If the claim stays corrupt for a whole lease, it is treated as a
-   * claim that another copy of the cluster has released.
+   * Reads the lease object (the claim), and throws if it is corrupt. If it stays corrupt for a whole lease period,
+   * returns a released claim of an unknown cluster instead, so that this cluster can take over.
    */
   async #read(): Promise<Claim | null> {
     const { store, clusterId, renewalMs } = this.#parts;
@@ -194,8 +203,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Returns the state in which to renew this cluster's claim. A tentative claim becomes firm after one lease in which
-   * no other writer has contested it.
+   * Returns the state to write when this cluster renews its write lease. The state changes from "tentative" to "firm"
+   * after one lease period in which no other cluster has taken the lease.
    */
   #continued({ state, takeover }: Decision): Decision {
     const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#slowestRenewalMs;
@@ -203,8 +212,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   }
 
   /**
-   * Decides whether to acquire a claim that is missing, released or from another term. Returns the claim's new state,
-   * or null if the current writer keeps the store.
+   * Decides whether to acquire the write lease if it is missing, released, or from another controller term. Returns the
+   * new state of the lease, or null if the current holder keeps it.
    */
   #decide(claim: Claim | null, history: History, isRenewed: boolean): Decision | null {
     const own = this.#own;
@@ -219,9 +228,10 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
-      // The claim is from an earlier term of this history. If this node held the claim, only the controller has
-      // changed, and the claim continues. If this node did not hold it, either the cluster has crashed or this node is
-      // a copy of a live cluster. The new claim is then tentative, so that a live cluster can contest it.
+      // The lease is from an earlier controller term of this cluster. If this node held the lease, only the controller
+      // has changed, so the lease continues. Otherwise the cluster has crashed, or this node is a restored copy of a
+      // cluster that is still running. The new lease is then only tentative, so that the running cluster can take it
+      // back.
       return own === null ? { state: "tentative", takeover } : this.#continued(claim);
     }
     const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
@@ -233,8 +243,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
       ? silentMs >= RIVAL_LEASES * leaseMs
       : claim.state === "released" || silentMs >= leaseMs;
     if (!isOver) return null;
-    // Replacing an expired claim from an earlier term of this history is not a takeover. That claim was stored by a
-    // delayed request of this same cluster.
+    // If the expired lease is from an earlier controller term of this cluster, a delayed request of this cluster wrote
+    // it. No other cluster is involved, so replacing that lease is not recorded as a takeover.
     return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
   }
 

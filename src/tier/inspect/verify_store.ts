@@ -57,8 +57,9 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   const folder = `${topic}-${topicId}/${index}`;
   report.counts.partitions++;
   for (const [key, reason] of faults) report.damage(key, reason);
-  // Reports only the gaps that no other finding explains. If a segment has missing batches or an unreadable manifest,
-  // its object name is reported instead of a gap.
+  // Avoids reporting the same damage twice. A segment with missing batches is reported by name, so its offsets are not
+  // reported as a gap too. If any manifest is unreadable, no gaps are reported, because that segment's offsets are
+  // unknown.
   const described = segmentsInForce(partition.withoutBatches.map((key) => segments.get(key)!), ANY_LINEAGE);
   for (
     const { from, to } of faults.size > 0 ? [] : missingIn(partition).flatMap((gap) => gapsIn(described, gap))

@@ -1,7 +1,8 @@
 /**
- * Manages the memory that all reads from remote storage share, and the queue of reads that wait for this memory. A
- * loaded range of batches (a `Stretch`) that has not been consumed yet is protected for a limited time. It is not
- * evicted during that time, even if other reads are waiting. Otherwise slow readers would evict each other's data.
+ * Manages the memory that all reads from remote storage share, and the queue of reads that wait for this memory.
+ *
+ * Loaded batches that no consumer has read yet are protected from eviction for a limited time, even if other reads are
+ * waiting. Otherwise slow readers would evict each other's data.
  */
 
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -12,8 +13,8 @@ import type { Stretch } from "./stretch.ts";
 /** The memory limit for all batches that were loaded from remote storage. */
 const MAX_BYTES = 96 * 1024 * 1024;
 /**
- * How long loaded batches are protected from eviction while they have not been consumed. After `UNUSED_MS` without use,
- * batches are always dropped.
+ * How long loaded batches that no consumer has read yet are protected from eviction. The next constant, `UNUSED_MS`, is
+ * the idle time after which batches are dropped even if memory is free.
  */
 const UNREAD_MS = 10_000;
 const UNUSED_MS = 30_000;

@@ -126,8 +126,8 @@ export class StoredIndexes {
         return null;
       });
       if (first !== null) return first;
-      // Retries by reading the whole object, which bypasses the caches. The object's length then shows the cause:
-      // either the object is truncated, or only the first request failed.
+      // The first read failed or returned corrupt bytes. Retries by reading the whole object, which bypasses the
+      // caches. If the index is still incomplete or corrupt, the object itself is damaged.
       const bytes = (await store.get(key)).subarray(position, position + byteLength);
       const second = bytes.length === byteLength ? verified(bytes) : null;
       if (second === null) throw new DamagedObjectError(key, `${part} index`);

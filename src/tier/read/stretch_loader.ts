@@ -20,14 +20,17 @@ import { Stretch, type StretchPlace } from "./stretch.ts";
 export const STRETCH_BYTES = 2 * 1024 * 1024;
 /**
  * The read size for a sequential reader. It is larger than the default, because a bucket has the same latency for small
- * and large reads. It is not larger still, because each read would then need a new buffer, and that blocks other work.
- * In a measurement, copying 8 MiB took 5 ms, but copying 2 MiB took only 0.15 ms.
+ * and large reads. With an even larger size, each read would need a newly allocated buffer, which blocks other work. In
+ * a measurement, copying 8 MiB took 5 ms, but copying 2 MiB took only 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
 
 export interface StretchLoaderParts extends StoredIndexesParts {
   readonly log: () => PartitionLog;
-  /** Returns the valid offset ranges of the stored segments. Rejects with StoreError if the store cannot be listed. */
+  /**
+   * Returns the stored segments that serve reads, each with the offset range that it serves. Rejects with StoreError if
+   * the store cannot be listed.
+   */
   readonly inForce: () => Promise<readonly SegmentInForce[]>;
 }
 
@@ -79,7 +82,8 @@ export class StretchLoader {
       const isLast = position >= found.segment.sizeBytes;
       if (to <= offset && !isLast) continue;
       const place = {
-        // Excludes offsets before the segment's valid range. Another segment covers them, and its records may differ.
+        // Excludes offsets before `found.from`. An overlapping segment serves those offsets, and its records may
+        // differ.
         from: Math.max(found.from, Math.min(from, offset)),
         to: isLast ? found.to : to,
         segmentKey,
@@ -119,8 +123,8 @@ export class StretchLoader {
   }
 
   /**
-   * Verifies the complete batches in `bytes` that lie in the segment's valid range. Returns their offset range and byte
-   * length.
+   * Verifies the complete batches in `bytes`, and stops at the offset `to`. Returns the offset range and the byte
+   * length of the verified batches.
    */
   *#check(bytes: Uint8Array, { segment, to }: SegmentInForce, { position, offset }: ReadPlace) {
     const damaged = (what: string) => new DamagedObjectError(this.#keyOf(segment) + LOG, what);
@@ -148,9 +152,10 @@ export class StretchLoader {
   }
 
   /**
-   * Returns the aborted transactions that have records in a loaded range, ordered by their last offset. Sluice lists a
-   * transaction in the index of every segment that has records of the transaction. Kafka lists it only in the segment
-   * that has the abort marker. So later segments are searched too.
+   * Returns the aborted transactions that have records in a loaded range, ordered by their last offset.
+   *
+   * The indexes of later segments are searched too, because Kafka may have uploaded the segments. Kafka lists a
+   * transaction only in the segment that has the abort marker. Sluice lists it in every segment that has its records.
    */
   async #abortedIn(parts: readonly SegmentInForce[], place: StretchPlace): Promise<TxnIndexEntry[]> {
     /**
@@ -175,7 +180,8 @@ export class StretchLoader {
     parts: readonly SegmentInForce[],
     { from, to }: StretchPlace,
   ): AsyncGenerator<TxnIndexEntry> {
-    // Queries the log first, because the log may delete its segments while the store request is in flight.
+    // Reads the local log's aborted transactions first, although they are yielded last. The log may delete segments
+    // while the requests to the store are running.
     const log = this.#parts.log();
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {

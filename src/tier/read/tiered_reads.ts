@@ -42,10 +42,10 @@ export interface TieredReadsParts {
   readonly onFailed: (error: StoreError) => void;
 }
 
-/** How long reads fail at once after a failed read. After this time, the store is tried again. */
+/** After a read from the store fails, further reads fail immediately for this long. Then the store is tried again. */
 const RETRY_MS = 1_000;
 
-/** Reads from the store since the broker became the partition's leader. */
+/** Counts the reads from the store since the broker became the partition's leader. */
 export interface ReadCounts {
   readonly fetches: number;
   readonly fetchedBytes: number;
@@ -89,7 +89,8 @@ export class TieredReads {
     const isAtEnd = bytes.byteOffset + bytes.length === stretch.bytes.byteOffset + stretch.bytes.length;
     if (isAtEnd || stretch.to > endOffset) held.isRead = true;
     const { memory } = this.#parts;
-    // Pins the buffer before calling `use`, which may evict a range that was read to its end.
+    // Pins the buffer before calling `use`, because `use` may evict batches that were read completely and free their
+    // buffer.
     const release = memory.lend(held);
     memory.use(held);
     const next = this.#nextRecords(stretch.to);

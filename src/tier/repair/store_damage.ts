@@ -56,8 +56,8 @@ export class StoreDamage {
   }
 
   /**
-   * Chooses the segments that serve reads. `select` computes the valid ranges of a given list of segments. A corrupt
-   * segment is left out if other segments have all its records.
+   * Chooses the segments that serve reads. `select` resolves the overlaps in a list of segments, and returns the offset
+   * range that each segment serves. A corrupt segment is left out if other segments have all its records.
    */
   choose(
     segments: readonly SegmentEntry[],
@@ -94,7 +94,8 @@ export class StoreDamage {
   /** Repairs the next incomplete segment. Returns false if there is none. Throws StoreError. */
   async repairNext(state: TierState): Promise<boolean> {
     const { stored, logger } = this.#parts;
-    // Repairs the newest segment first, because the markers of a segment's transactions may be in later segments.
+    // Repairs the newest segment first. The repair of a segment may have to read later segments, to find the commit or
+    // abort markers of its transactions.
     const [next] = this.#repairable(state).sort(([a], [b]) => baseOffsetOf(b) - baseOffsetOf(a));
     if (next === undefined) return false;
     const [key, { objects }] = next;

@@ -57,8 +57,8 @@ export class CredentialFinder {
   readonly #sources: CredentialSources;
   readonly #parts: FinderParts;
   /**
-   * The cached credentials, and the content that the profile files had when the credentials were obtained. A change of
-   * the files invalidates the cache.
+   * The cached credentials, with the content of the profile files at the time of caching. If the files change, the
+   * cache is invalid.
    */
   #cached: { readonly files: string; readonly credentials: TemporaryCredentials } | null = null;
 
@@ -129,8 +129,8 @@ export class CredentialFinder {
     const what = `credentials of the profile "${name}"`;
     const { tokenService, instanceEndpoint } = this.#sources;
     const usesInstance = credentialSource === "Ec2InstanceMetadata";
-    // If the instance metadata service is disabled, rejects a profile that uses it. AWS's provider would not do so,
-    // because it ignores AWS_EC2_METADATA_DISABLED for a profile's `credential_source`.
+    // Rejects a profile that uses the instance metadata service if that service is disabled. AWS's provider would call
+    // the service anyway, because it ignores AWS_EC2_METADATA_DISABLED for a profile's `credential_source`.
     if (usesInstance && instanceEndpoint === null) {
       throw new StoreError(
         `${what}: credential_source is ${credentialSource}, and instance metadata is disabled`,

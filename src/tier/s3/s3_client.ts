@@ -56,7 +56,7 @@ export interface S3Request {
 export interface S3Answer {
   readonly body: Uint8Array;
   readonly etag: string | null;
-  /** The range of the object that the response holds; null for the whole object. */
+  /** The byte range of the object that the response holds; null for the whole object. */
   readonly range: string | null;
 }
 
@@ -94,7 +94,7 @@ const THROTTLED_MS = 1_000;
 /** How many bytes are hashed in one iteration of the event loop. This takes about half a millisecond. */
 const HASH_STEP_BYTES = 256 * 1024;
 
-/** Facts about the service that a signature needs. */
+/** The region, endpoint and clock offset of the service, which are needed to sign a request. */
 interface Place {
   /** The endpoint URL of the service; undefined for Amazon S3. */
   readonly endpoint: string | undefined;

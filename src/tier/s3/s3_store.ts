@@ -31,7 +31,7 @@ export class S3Store implements ObjectStore {
   readonly #prefix: string;
   readonly #uploads: UnfinishedUploads | null;
 
-  /** Without `housekeeping`, unfinished uploads are neither listed nor aborted. */
+  /** If `housekeeping` is not given, the store neither lists nor aborts unfinished multipart uploads. */
   constructor(client: S3Client, prefix: string, housekeeping: HousekeepingParts | null) {
     this.#client = client;
     this.#prefix = prefix;
@@ -88,9 +88,9 @@ export class S3Store implements ObjectStore {
       }
     } catch (error) {
       await this.#uploads?.abort({ key, uploadId });
-      // Reports an unknown upload as a retriable error instead of a missing object, because a new upload can succeed.
-      // MinIO and R2 forget an upload once it is completed. So if their response is lost, the retry finds an unknown
-      // upload.
+      // If the service does not know the upload id, throws a retriable error instead of a "missing object" error,
+      // because a new upload can succeed. This happens on MinIO and R2, which forget the id when the upload completes.
+      // If the response to the completion request is lost, the retried request has an unknown id.
       throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }

@@ -91,8 +91,8 @@ export class FolderStore implements ObjectStore {
   }
 
   async #walk(prefix: string, found: StoredObject[], after: string): Promise<void> {
-    // Keeps an entry if it may contain a key that sorts after `after`. The entry may be a directory, so the comparison
-    // uses the highest key that the directory could contain.
+    // Selects the entries that may have keys after `after`. An entry may be a directory, so the comparison uses the
+    // highest key that the directory could contain.
     const isWanted = (name: string) => `${prefix}${name}/\uffff` > after;
     for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)), isWanted)) {
       const key = prefix + entry.name;

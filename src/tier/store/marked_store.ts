@@ -1,7 +1,7 @@
 /**
- * A store wrapper that checks for this cluster's marker, an empty object named after the cluster. The check is needed
- * because an unmounted folder or a wrong bucket looks empty. Stored records would then count as gone. Also, segments
- * would be uploaded to the wrong place, and their local copies would be deleted.
+ * A store wrapper that checks for this cluster's marker, an empty object named after the cluster. Without the check, an
+ * unmounted folder or a wrong bucket would look like an empty store. The stored records would seem to be gone. Also,
+ * segments would be uploaded to the wrong place, and their local copies would be deleted.
  *
  * Each node records where it found the marker. From then on, it rejects a store that lacks the marker. A new node also
  * rejects such a store if other nodes of its cluster have found the marker.
@@ -27,8 +27,8 @@ import type { StoreNote } from "./store_note.ts";
  */
 export const CLUSTERS = "clusters/";
 /**
- * A placeholder marker for clusters that use the store but write no marker themselves. These are Kafka clusters, which
- * can share a bucket.
+ * A marker which records that an unknown cluster also uses the store. Kafka clusters can share a bucket, but write no
+ * markers of their own.
  */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
 
@@ -73,8 +73,8 @@ export class MarkedStore extends StoreLayer {
   }
 
   /**
-   * Reads an object. If it is missing, checks the cluster marker first, because an unmounted or wrong store would also
-   * report it as missing.
+   * Reads an object. Before reporting the object as missing, checks that the cluster's marker object exists, because
+   * every object is missing in an unmounted or wrong store.
    */
   override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
     if (!this.#isFound) await this.#check(`read ${key}`);
@@ -108,8 +108,8 @@ export class MarkedStore extends StoreLayer {
   async #check(action: string): Promise<void> {
     if (this.#isFound && !this.#isFolder) return;
     try {
-      // Until the marker is found, concurrent calls share one check. A second, parallel check could see this cluster's
-      // first objects and conclude that they belong to another cluster.
+      // Until the cluster marker is found, concurrent calls share one check. Otherwise one call could create the marker
+      // and upload objects, and a slower call could mistake those objects for another cluster's.
       if (this.#isFound) await this.#findMark();
       else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
     } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Records the location and the history of a node's remote storage, so that the node notices when the configured
- * location changes or is removed.
+ * Saves in a node's data directory which remote storage the node uses, and the cluster's controller terms. The node can
+ * then detect that the configured storage URL was changed or removed.
  */
 
 import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
@@ -18,7 +18,7 @@ export class StoreNote {
   #url: string | null;
   #terms: readonly string[];
 
-  /** Reads the recorded remote storage location and history from a data directory. Throws `DiskError`. */
+  /** Reads the saved remote storage URL and controller terms from a data directory. Throws `DiskError`. */
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.path = join(directory, ".sluice_remote_storage");
@@ -36,7 +36,10 @@ export class StoreNote {
     return this.#url;
   }
 
-  /** The terms of the cluster history that this node's logs depend on. */
+  /**
+   * The cluster's controller terms, as last saved. This node's logs depend on the objects that were stored in these
+   * terms.
+   */
   get terms(): readonly string[] {
     return this.#terms;
   }
@@ -50,8 +53,8 @@ export class StoreNote {
   }
 
   /**
-   * Saves the terms of the cluster's history. If `hasWritten` is true, also records that the node uses this directory
-   * when it writes to the store. Throws `DiskError`.
+   * Saves the cluster's controller terms. If `hasWritten` is true, also saves the path of this data directory, so that
+   * {@link isElsewhere} can detect a copy of the directory. Throws `DiskError`.
    */
   async writeTerms(
     terms: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * TCP and TLS over Bun's own sockets, which are faster than its node:net: 999 MB/s against 746 MB/s for appends of 16
- * KiB (see DESIGN).
+ * TCP and TLS over Bun's own sockets. They are faster than Bun's node:net: 999 MB/s instead of 746 MB/s for appends of
+ * 16 KiB (see DESIGN).
  */
 
 import { isIP } from "node:net";

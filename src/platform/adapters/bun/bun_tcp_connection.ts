@@ -12,8 +12,8 @@ import { cork, receive, sendBefore, sendFile, sendUnpaced } from "../linux_calls
 import { networkError, systemError } from "../network/network_errors.ts";
 
 /**
- * The number of bytes that are written through Bun when sendfile stops early. This is needed to learn when the socket
- * has space again. Bun reports free space only after one of its own writes was incomplete.
+ * When sendfile stops early, this many bytes are written with Bun's own `write`. Bun signals that a full socket is
+ * writable again (`drain`) only after its own `write` was incomplete.
  */
 const PROBE_BYTES = 16384;
 
@@ -25,8 +25,8 @@ export class BunTcpConnection extends BunConnection {
   /** Whether the peer is on this machine. */
   #isLocal = false;
   /**
-   * True while TCP pacing may still be enabled for a peer on the same machine. For such a peer, pacing only slows
-   * sending.
+   * True if the peer is on this machine and TCP pacing has not been turned off yet. On a local connection, pacing only
+   * slows sending.
    */
   #isPaced = false;
 
@@ -78,9 +78,11 @@ export class BunTcpConnection extends BunConnection {
   }
 
   /**
-   * Sends the file range, skipping the first `done` bytes, until the socket accepts no more. Returns the number of
-   * bytes sent. If the socket is full, writes a few bytes through Bun and waits. This is needed because Bun reports
-   * free space only after one of its own writes was incomplete.
+   * Sends as much of the file range as the socket accepts, skipping the first `done` bytes. Returns the number of bytes
+   * sent.
+   *
+   * If the socket is full, this method writes a few more bytes with Bun's own `write`, and waits for Bun's `drain`
+   * event. Bun emits that event only after its own `write` was incomplete.
    */
   async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
     if (!range.isIntact()) throw this.#changed();
@@ -100,7 +102,10 @@ export class BunTcpConnection extends BunConnection {
     return sent + wrote;
   }
 
-  /** The error for a file that changed after its length was sent. The response cannot be completed correctly. */
+  /**
+   * The error for a file that changed while it was being sent. The response length was already sent, so the response
+   * cannot be completed correctly.
+   */
   #changed(): NetworkError {
     return networkError("write to", this.remote, systemError("ECONNRESET"));
   }
@@ -115,13 +120,12 @@ function readPart(
 }
 
 /**
- * Returns `before` followed by the first bytes of the range, up to the next page boundary. Then sendfile can start at a
- * whole page. Returns null if these bytes cannot be read.
+ * Returns `before` followed by the first bytes of the file range, up to the next page boundary. Returns null if these
+ * bytes cannot be read. The caller sends the result first, so that sendfile starts at a page boundary.
  *
- * Linux sends at most 16 pages of a file at once. On loopback, these pages fill a TCP segment only if the first page is
- * whole. A smaller segment can stall the reader for 40 ms. This happens if the reader's buffer holds two segments, as
- * in Kafka's consumers. The next segment then does not fit, and the system is slow to report that the first segment was
- * read.
+ * The alignment avoids a stall of 40 ms on loopback. Linux sends at most 16 pages of a file at once. If the first page
+ * is partial, the TCP segment is not full. The receive buffer of a Kafka consumer holds only two segments. After a
+ * short segment, the next segment does not fit, and Linux is slow to tell the sender that the buffer has space again.
  */
 function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {
   const missing = Math.min((PAGE_BYTES - range.position % PAGE_BYTES) % PAGE_BYTES, range.byteLength);

@@ -1,6 +1,6 @@
 /**
- * Serves plain HTTP with Deno.serve. On Deno, Sluice's own HTTP server needs 1.8 times as much CPU for a small REST
- * produce. So Deno uses Sluice's own server only for TLS. The other runtimes always use Sluice's own server.
+ * Serves plain HTTP with Deno.serve. Sluice's own HTTP server would need 1.8 times as much CPU on Deno for a small REST
+ * produce request. On Deno, that server is therefore used only for TLS. On Bun and Node, it is always used.
  */
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";

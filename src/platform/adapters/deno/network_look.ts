@@ -1,10 +1,10 @@
 /**
- * Runs callbacks after Deno has polled the network. Deno polls when its event loop is idle. A busy loop polls only
- * every 61 iterations. The loop is never idle during long work. It is also never idle while other threads keep
- * returning results, for example when thousands of small files are written.
+ * Runs callbacks after Deno has polled the network. Deno polls when its event loop is idle, and otherwise only every 61
+ * iterations. The loop stays busy during long work, and while I/O threads keep returning results, for example when
+ * thousands of small files are written.
  *
- * So this module spins through 61 iterations, which takes half a millisecond. A timer would take four times as long,
- * and would not help while results keep arriving.
+ * To force a poll, this module runs 61 empty iterations, which takes half a millisecond. Waiting for a timer would take
+ * four times as long. A timer would also not make the loop idle while I/O results keep arriving.
  */
 
 /** After this many iterations of the event loop, Deno has certainly polled the network. */

@@ -1,9 +1,9 @@
 /**
- * Schedules the steps of long work in request order, each in a later iteration of the event loop. After some
- * milliseconds of work, the next step waits until the loop has polled the network.
+ * Schedules the steps of long work in FIFO order, each in a later iteration of the event loop. After some milliseconds
+ * of work, the next step waits until the loop has polled the network.
  *
- * Without this wait, network I/O would starve. A busy Deno loop polls only every 61 iterations. Bun and Node poll in
- * every iteration, but they run all scheduled steps in a single iteration.
+ * Without this wait, network I/O would starve on every runtime. Deno polls only every 61 iterations while it is busy.
+ * Bun and Node poll in every iteration, but they would run all scheduled steps in one long iteration.
  */
 
 import { Deque } from "../../../core/collections/deque.ts";
@@ -69,8 +69,8 @@ export class TurnQueue {
   };
 
   /**
-   * Resets the work timer when no step is waiting. It runs at the start of each iteration of the event loop while there
-   * are steps.
+   * Resets `#startMs`, the start time of the current work, once no step is waiting. Until then, this function runs at
+   * the start of each iteration of the event loop.
    */
   readonly #watch = (): void => {
     if (this.#isResting) return;

@@ -23,8 +23,9 @@ export function makeEphemeralDirectory(disk: Disk): string {
 }
 
 /**
- * Removes a temporary directory if its broker was killed. A broker writes its process id into the lock file after
- * locking, and empties the file when it stops. So if the file has text but is not locked, the broker was killed.
+ * Removes a temporary directory if its broker was killed. A running broker holds the lock and has its process id in the
+ * lock file. A broker that stops cleanly empties the file. So an unlocked file that still has a process id means that
+ * the broker was killed.
  */
 function removeAbandoned(path: string, disk: Disk): void {
   try {

@@ -22,7 +22,7 @@ import { ScarceFiles } from "./scarce_files.ts";
 import { SharedFlush } from "./shared_flush.ts";
 import { SpareFiles } from "./spare_files.ts";
 
-/** Takes the lock of a directory; fails with "locked" when another holds it. */
+/** Takes the lock of a directory. Fails with "locked" if the lock is already held. */
 export type LockDirectory = (path: string) => DirectoryLock;
 
 /**
@@ -80,7 +80,10 @@ export class FsDisk implements Disk, FileTools {
 
   readonly isCached: IsCached | null;
   #together: SharedFlush | null = null;
-  /** The device ids of the file systems that a shared sync covers. The metadata log may be on a different device. */
+  /**
+   * The device ids of the file systems that are synced as a whole after {@link syncTogether}. There may be several,
+   * because the metadata log may be on its own device.
+   */
   #sharedDevices: readonly number[] = [];
   readonly #unsynced: string[] = [];
   readonly #spare = new SpareFiles();
@@ -267,8 +270,9 @@ export class FsDisk implements Disk, FileTools {
       await this.#together.flush();
       return true;
     } catch {
-      // The shared sync failed. Possible causes are a missing `sync` command, a lack of file descriptors to start the
-      // command, or a failed disk. The caller then syncs each file separately, and those syncs report a failed disk.
+      // Syncing the whole file systems failed: the `sync` command is missing, no file descriptor was free to start it,
+      // or the disk has failed. The caller then syncs each file separately. If the disk has failed, those syncs report
+      // the error.
       return false;
     }
   }

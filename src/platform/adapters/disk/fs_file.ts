@@ -1,8 +1,8 @@
 /**
  * One open file over node:fs, which Deno, Bun and Node share.
  *
- * Deno's own `Deno.FsFile` has no positional reads or writes, so it needs a seek before each and a queue for
- * asynchronous ones; node:fs is pread and pwrite on all three. Measured in Deno 2.9.6, microseconds an operation:
+ * node:fs uses pread and pwrite on all three runtimes. `Deno.FsFile` has no positional reads or writes. It would need
+ * a seek before each operation, and a queue for asynchronous operations. Microseconds per operation in Deno 2.9.6:
  *
  *     bytes     FsFile seek+write   node:fs write   FsFile seek+read   node:fs read
  *     100             0.70              0.49             0.59              0.50
@@ -25,8 +25,8 @@ export interface FileTools {
   /** Checks whether a file range is in the page cache; null if the system does not support that. */
   readonly isCached: IsCached | null;
   /**
-   * Syncs whole file systems at once, so that the later sync of each file is quick. Returns false if shared syncs are
-   * off or the sync failed.
+   * Syncs whole file systems at once, so that the later sync of each file is quick. Returns false if this mode is not
+   * enabled or the sync failed.
    */
   syncShared(): Promise<boolean>;
   /** Whether the data at this path must survive a crash of the machine. */
@@ -197,8 +197,8 @@ export class FsFile implements DiskFile {
   }
 
   /**
-   * Syncs the file. It calls fdatasync even after a shared sync, because syncfs(2) reports no write errors before Linux
-   * 5.8.
+   * Syncs the file. Calls fdatasync even if the whole file system was just synced, because syncfs(2) reports no write
+   * errors before Linux 5.8.
    */
   async #flush(): Promise<void> {
     if (!this.#tools.mustSync(this.path)) return;

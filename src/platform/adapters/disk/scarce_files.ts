@@ -56,8 +56,8 @@ export class ScarceFiles {
   }
 
   /**
-   * Raises the limit of concurrent file tasks during shutdown. At that time, each task waits for a sync of the whole
-   * file system. Only tasks that run concurrently can share one such sync.
+   * Raises the limit of concurrent file tasks. This is used during shutdown, when each task waits for a sync of the
+   * whole file system. Concurrent tasks share one sync, so a higher limit means fewer syncs.
    */
   raiseLimit(atOnce: number): void {
     this.#aside.raise(atOnce);

@@ -16,9 +16,11 @@ export class SpareFiles {
   }
 
   /**
-   * Refills the reserve to `count` descriptors. Returns a lower bound for the number of open files and connections. To
-   * get this bound, it opens one more descriptor and takes its number, because the system always assigns the lowest
-   * free number. Returns the limit `mostFiles` if no descriptor can be opened.
+   * Refills the reserve to `count` descriptors. Returns a lower bound for the number of open files and connections, or
+   * `mostFiles` if no descriptor can be opened.
+   *
+   * The bound is the number of a newly opened descriptor. The system always assigns the lowest free number, so all
+   * lower numbers are in use.
    */
   fill(count: number, mostFiles: number): number {
     try {

@@ -1,13 +1,15 @@
 /**
- * Receives large answers of HTTP in a thread of its own. Every runtime hands an answer over in new memory, and to free
- * that again stops all else in its thread. Measured with 2 GB in answers of 2 MiB, on two processors: how late other
- * tasks of the event loop began (p99), and how long its thread worked:
+ * Receives large HTTP responses in a separate thread. Every runtime allocates new memory for each response, and freeing
+ * that memory blocks the thread that received it.
  *
- *              received in the loop     received beside it
+ * The table shows the p99 delay of other tasks on the main thread, and the total work time of the main thread. It was
+ * measured on two processors, with 2 GB in responses of 2 MiB.
+ *
+ *              in the main thread       in a separate thread
  *     Bun        1.1 ms, 0.38 s           0.1 ms, 0.10 s
  *     Deno       3.5 ms, 1.9 s            0.1 ms, 0.05 s
  *
- * On Linux the thread has a lower priority than the loop, which otherwise waits for a processor because of it.
+ * On Linux the receiving thread has a lower priority, so that it does not take the processor from the main thread.
  */
 
 import { Worker } from "node:worker_threads";
@@ -22,11 +24,11 @@ const PRIORITY = 10;
  * The source code of the thread that receives responses.
  *
  * On Deno the thread reads a response in parts, because Deno keeps whole responses in memory for a long time. On Bun it
- * reads the whole response, which is twice as fast. If a response is too long, the thread reports the length `room` +
- * 1.
+ * reads the whole response, which is twice as fast. If a response is longer than its buffer, the thread reports the
+ * buffer size plus 1 as the length.
  *
- * The thread stops writing when a request is cancelled. The next request may use the same memory, but the cancellation
- * always arrives before that request.
+ * The buffer of a cancelled request may be reused at once. That is safe, because the thread receives the cancellation
+ * before the next request, and then stops writing to the buffer.
  */
 const RECEIVE = `
 const fs = require("node:fs");

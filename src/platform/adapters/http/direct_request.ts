@@ -1,6 +1,6 @@
 /**
- * Sends the requests that `fetch` does not support on any of the runtimes. These are requests with custom keys and
- * trusted certificates, and requests that bypass the environment's proxy.
+ * Sends two kinds of requests that `fetch` cannot send on any runtime: requests with their own TLS keys and trusted
+ * certificates, and requests that bypass the proxy configured in the environment.
  */
 
 import { Agent, type IncomingMessage, request as httpRequest } from "node:http";

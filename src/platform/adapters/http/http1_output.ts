@@ -32,7 +32,8 @@ const reasons: Readonly<Record<number, string>> = {
 };
 
 /**
- * The number of microtasks to wait before checking whether a body stream has already ended. No runtime needs this many.
+ * The number of microtasks to wait before checking whether a body stream has already ended. Every runtime reports the
+ * end within fewer microtasks.
  */
 const MICROTASKS = 10;
 const LAST_CHUNK = Buffer.from("0\r\n\r\n");
@@ -81,7 +82,7 @@ type Bytes = Uint8Array<ArrayBuffer>;
 interface Streamed {
   readonly head: Uint8Array;
   readonly reader: ReadableStreamDefaultReader<Bytes>;
-  /** The reads of the body that were already started, in order. */
+  /** The pending reads from the body stream, in the order in which they were started. */
   readonly begun: Promise<ReadableStreamReadResult<Bytes>>[];
 }
 

@@ -69,8 +69,8 @@ class ServedConnection {
   }
 
   close(): void {
-    // Clears `isIdle`, so that the connection is not counted as closed a second time. The connection stays in the
-    // server's list until its pending read fails.
+    // Clears `isIdle`, so that the server does not close and count this connection again as an idle one. The connection
+    // stays in the server's list until its pending read fails.
     this.isIdle = false;
     this.#onLeft();
     this.#connection.close();

@@ -21,8 +21,8 @@ const PROBE_BYTES = 16 * 1024;
  */
 const TURN_BYTES = 4 * 1024 * 1024;
 /**
- * A lower limit of bytes per event loop iteration. It applies while many connections are sending, because each of them
- * adds overhead.
+ * The reduced limit of bytes that all connections together may send in one event loop iteration. It applies while many
+ * connections are sending, because each connection adds overhead.
  */
 const BUSY_TURN_BYTES = 1024 * 1024;
 /** {@link BUSY_TURN_BYTES} applies when at least this many connections are waiting. */

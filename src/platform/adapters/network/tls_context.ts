@@ -39,7 +39,10 @@ export class SystemTlsContext implements TlsContext {
     }
   }
 
-  /** Whether the certificate itself is in the trust store. This check is needed because Deno checks only the issuer. */
+  /**
+   * Whether the certificate itself is in the trust store. Deno looks only for the certificate's issuer in the trust
+   * store, so it would miss this case.
+   */
   hasTrusted(certificate: Uint8Array): boolean {
     const { trusted } = this.material;
     if (trusted === null) return false;

@@ -130,15 +130,15 @@ export function nodeProcess(): Process {
  * because a listener replaces the inherited signal setting.
  */
 function ignoresHangup(): boolean {
-  // Detects nohup through `$_`. A shell sets this variable to the program that it started. The signal settings cannot
-  // be used here, because Node resets the inherited ones.
+  // Detects nohup through the environment variable `_`, in which a shell stores the program that it started. Node
+  // resets inherited signal settings, so they do not show whether SIGHUP was ignored.
   if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
   try {
     const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
     return (BigInt(`0x${mask}`) & 1n) === 1n;
   } catch {
-    // Only Linux reports ignored signals. On other systems, assumes nohup if neither standard output nor standard error
-    // is a terminal, because nohup redirects both.
+    // Only Linux has /proc/self/status, which lists the signals that a process ignores. Other systems use a guess:
+    // nohup redirects standard output and standard error, so nohup is assumed if neither is a terminal.
     return !isatty(1) && !isatty(2);
   }
 }

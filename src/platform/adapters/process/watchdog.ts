@@ -27,16 +27,16 @@ const JOB_INTERVAL_MS = 20;
 const THREAD_BYTES = 16 * 1024 * 1024;
 /** How long a clean shutdown may take after standard input has closed, in milliseconds. */
 const GRACE_MS = 3_000;
-/** The nice value of the watched process. It gives a lower scheduling priority than the parent process has. */
+/** The nice value of the watched process, so that the process has a lower scheduling priority than its parent. */
 const PRIORITY = 5;
 
 /** How long the event loop may stay blocked while it uses no CPU time, in milliseconds. */
 const MAX_SILENCE_MS = 300_000;
 
 /**
- * The source code of the watchdog thread. The limit for busy code counts CPU time, because code takes longer on a
- * loaded machine. The time without a heartbeat is measured by counting checks. The clock is not used for that, because
- * the machine may sleep.
+ * The source code of the watchdog thread. `maxBusyMs` limits CPU time instead of elapsed time, because code runs more
+ * slowly on a loaded machine. The thread measures the time since the last heartbeat by counting its own checks. A clock
+ * would also count the time during which the machine was suspended.
  */
 const WATCH = `
 const fs = require("node:fs");
@@ -91,8 +91,10 @@ else require("node:worker_threads").parentPort.postMessage("watching");
 
 /**
  * Starts the watchdog. Before the watchdog ends the process, it prints a line on standard error: `mark`, then
- * `{"failure": "..."}`. The function `stop` is called when standard input ends. A signal is not used for stopping,
- * because on Windows a signal would kill the process.
+ * `{"failure": "..."}`.
+ *
+ * Calls `stop` when standard input ends. The parent requests a clean stop by closing standard input, because on Windows
+ * every signal kills the process.
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
   watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", () => {
@@ -105,8 +107,9 @@ export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => 
 /** The state of a process that runs jobs and is watched by {@link watchJobs}. */
 export interface WatchedJobs {
   /**
-   * A number in shared memory, in which the caller records its current position. When a limit is exceeded, the watchdog
-   * prints this number as `place`. For the memory limit, the watchdog also prints `limit: "memory"`.
+   * A number in shared memory, which the caller sets to show how far the job has got. When a limit is exceeded, the
+   * watchdog prints this number as `place` in its failure report. If the memory limit was exceeded, the report also has
+   * `limit: "memory"`.
    */
   readonly place: Int32Array;
   /** The memory of the process before its first job. */

@@ -17,8 +17,8 @@ export interface BundleOptions {
   /** The name of a module that Sluice provides. */
   readonly provided: string;
   /**
-   * The source text of the provided module. It is null if the bundle is meant for other machines. The bundle then keeps
-   * its import of that module.
+   * The source text of the module that Sluice provides. Null if the bundle will run on other machines: the module is
+   * then not included, and the bundle imports it at run time.
    */
   readonly providedText: string | null;
   /** The source texts of virtual modules, keyed by absolute path. */
@@ -119,7 +119,7 @@ const loader = Symbol.for("sluice.loadBundler");
 
 function loadRolldown(): Promise<typeof Rolldown> {
   const { [loader]: load } = globalThis as { readonly [loader]?: () => Promise<typeof Rolldown> };
-  // Using a variable keeps Rolldown out of Bun's executable.
+  // The module name is in a variable, so that Bun's compiler does not include Rolldown in the executable.
   const name = "rolldown";
   return load === undefined ? import(name) : load();
 }
@@ -178,7 +178,8 @@ async function bundleByRolldown(path: string, options: BundleOptions): Promise<U
   }).catch((error: { readonly errors?: readonly Rolldown.RolldownLog[] }) => {
     throw rolldownError(error.errors?.[0] ?? { message: messageOf(error) }, path);
   });
-  // A missing package is an error only if it is needed, because many packages try to require optional dependencies.
+  // A missing package is an error only if the finished bundle still imports it. Many packages try to require optional
+  // dependencies that are not installed.
   const needed = missing.find(({ exporter }) => imports.includes(exporter ?? ""));
   if (needed !== undefined) throw rolldownError(needed, path);
   return { code, map: map!.toString(), folder };

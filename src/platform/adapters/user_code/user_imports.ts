@@ -40,13 +40,13 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
   const sourceLines: string[][] = [];
   const linkedLine = (line: string, index: number, lines: readonly string[]) =>
     line.replace(COMPUTED, (found, column: number) => {
-      // Skips a match that has no source map entry of its own. Such a match is inside a string or a comment.
+      // Skips the match if no source map entry starts at its position. Such a match is inside a string or a comment.
       const [, source, sourceLine = 0, sourceColumn] = decodedMappings(trace)[index]?.find(([start]) =>
         start === column
       ) ?? [];
       if (source === undefined) return found;
-      // Rewrites only calls that are `import` or `require` in the original source. An already bundled package has its
-      // own functions named `__require`.
+      // Rewrites a call only if it is `import` or `require` in the original source. This skips packages that were
+      // published as bundles and define their own `__require` function.
       const word = found.replace("__", "");
       sourceLines[source] ??= (trace.sourcesContent?.[source] ?? "").split(/\r\n|[\n\r\u2028\u2029]/);
       if (!sourceLines[source][sourceLine]?.startsWith(word, sourceColumn)) return found;
@@ -61,8 +61,8 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
 const EXPORTS_ENDING = ".sluice-exports.cjs";
 
 /**
- * Returns virtual modules that re-export the user's already loaded modules. They are CommonJS, which keeps the bindings
- * live.
+ * Returns virtual modules that re-export the user's already loaded modules. The virtual modules use CommonJS, so that
+ * importers still see later changes of the exported variables.
  */
 export function exportModules({ modules }: Linker): Record<string, string> {
   return Object.fromEntries([...modules.keys()].map((path) => [

@@ -10,7 +10,10 @@ import { savedText } from "../../../core/text/text_file.ts";
 /** The extensions of the files that {@link moduleText} reads. */
 export const CODE_FILE = /\.([cm]?[jt]sx?|node)$/;
 
-/** Returns the name under which the runtime itself resolves an import, or null if the import must be bundled. */
+/**
+ * For an import that the runtime resolves itself, such as a built-in module, returns the name to import. Returns null
+ * if the import must be bundled.
+ */
 export function runtimeName(specifier: string): string | null {
   if (/^(node|bun|npm|jsr|https?):/.test(specifier)) return specifier;
   return isBuiltin(specifier) ? `node:${specifier}` : null;
@@ -64,9 +67,9 @@ export function hasCommonJsExports(text: string): boolean {
 }
 
 /**
- * Marks a user's file as an ES module if the file has `import` statements. This is needed with `"type": "commonjs"`,
- * which `npm init` writes. Rolldown would then treat a file without exports as CommonJS, and would not wait for the
- * file's top-level `await`.
+ * Marks a user's file as an ES module if the file has `import` statements. The mark is needed if package.json has
+ * `"type": "commonjs"`, which `npm init` writes. Without the mark, Rolldown would treat a file without exports as
+ * CommonJS, and would not wait for the file's top-level `await`.
  */
 export function withModuleMark(text: string, path: string): string {
   const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);
@@ -74,8 +77,8 @@ export function withModuleMark(text: string, path: string): string {
 }
 
 /**
- * Returns true for a native addon, and for the files of a package that builds a native addon. Such code looks for files
- * at run time.
+ * Returns true for a native addon, and for the files of a package that builds a native addon. Such code cannot be
+ * bundled, because it looks for its files at run time.
  */
 function isNative(path: string): boolean {
   if (path.endsWith(".node")) return true;

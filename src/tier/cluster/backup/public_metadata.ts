@@ -1,8 +1,7 @@
 /**
- * Yields the metadata records without their secrets, which readers of the bucket must not see. Passwords in configs can
- * be omitted, because they belong to the old nodes, and a rebuilt cluster has new nodes. Delegation tokens can be
- * omitted, because they expire anyway. SCRAM credentials (salted hashes) are kept, so that clients can log in to a
- * rebuilt cluster.
+ * Yields the metadata records for a backup, without the secrets that readers of the bucket must not see. Passwords in
+ * configs are omitted: they belong to the old nodes, and a rebuilt cluster has new nodes. Delegation tokens are omitted
+ * too: they expire anyway. SCRAM credentials (salted hashes) are kept, so that clients can log in to a rebuilt cluster.
  */
 
 import { baseName } from "../../../config/listeners/listener_prefix.ts";
@@ -26,7 +25,7 @@ function isSecret({ type, data }: MetadataRecordDraft): boolean {
   return definition === undefined || definition.type === "password";
 }
 
-/** Whether `after` needs a new backup. It does if anything besides the log position differs from `before`. */
+/** Whether the metadata needs a new backup, because `after` differs from `before` in more than its log position. */
 export function isChanged(before: MetadataImage | null, after: MetadataImage): boolean {
   return before === null || PARTS.some((part) => before[part] !== after[part]) ||
     before.topics.byId !== after.topics.byId;

@@ -130,8 +130,8 @@ export class StoreBackup {
    */
   async #copyEnds(): Promise<void> {
     const { nodeId, clusterId, store, broker } = this.#parts;
-    // Skips the backup while the broker stops. It has given up its partitions, so it would overwrite the last backup
-    // with an empty list.
+    // Skips the backup while the broker stops. A stopping broker leads no partitions, so it would overwrite the last
+    // backup with an empty list.
     if (this.#isStopped) return;
     const led = [...broker.partitions()].filter(({ isLeader }) => isLeader);
     const ends = led.map(({ topicId, index, log }) => `${topicId} ${index} ${log.highWatermark}`);

@@ -1,7 +1,9 @@
 /**
  * Prepares the directories of a stopped node for Apache Kafka, so that Kafka finds the records in remote storage. Kafka
- * needs two things that Sluice does not keep: the catalogue of segments, and checkpoints that reach back to the first
- * stored record. The handover removes nothing, and runs all checks before its first write.
+ * needs two things that Sluice does not maintain. One is the list of segments in `__remote_log_metadata`. The other is
+ * checkpoint files that also cover the records in remote storage.
+ *
+ * The handover removes nothing, and runs all checks before its first write.
  */
 
 import { asksForTiering } from "../../../config/changes/tiered_topic.ts";
@@ -48,7 +50,7 @@ interface Place {
   readonly directory: string;
 }
 
-/** The number of catalogue records per batch. This keeps a batch far below `max.message.bytes`. */
+/** The number of `__remote_log_metadata` records per batch. This keeps a batch far below `max.message.bytes`. */
 const RECORDS_PER_BATCH = 100;
 
 /**
@@ -124,8 +126,9 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
 }
 
 /**
- * Opens the logs in each directory that has a clean-shutdown marker, because only those logs need no recovery. Throws
- * if no directory has the marker. A directory that holds only metadata never has it.
+ * Opens the logs in the directories that have a clean-shutdown marker, so that no log needs recovery. Other directories
+ * are skipped, because a directory that holds only metadata never has the marker. Throws if no directory has the
+ * marker.
  */
 function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
   const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));

@@ -1,7 +1,7 @@
 /**
- * Writes a data directory from which a node can continue a lost cluster. The metadata log begins with a snapshot, and
- * each partition's log begins where its stored records end. `meta.properties` is written last, so that no node starts
- * from an incomplete directory.
+ * Writes a data directory for a node that replaces a lost cluster. The metadata log begins with a snapshot. Each
+ * partition's local log begins where its records in remote storage end. `meta.properties` is written last, so that no
+ * node starts from an incomplete directory.
  */
 
 import { logConfigOf } from "../../../broker/replica/log_configs.ts";

@@ -16,7 +16,7 @@ import type { StoredPartition } from "../../stored_partition.ts";
 export interface RecoveredPartition extends StoredPartition {
   /** The segments that lack a manifest but have valid batches. The rebuilt cluster recreates their manifests. */
   readonly repairable: readonly SegmentEntry[];
-  /** The keys of needed `.log` objects that have no manifest and are corrupt. */
+  /** The keys of the corrupt `.log` objects without a manifest that might have filled a gap in the offsets. */
   readonly unreadable: readonly string[];
   readonly missing: readonly OffsetRange[];
   /** Whether the partition's last segment shows that transactional producers have written to it. */

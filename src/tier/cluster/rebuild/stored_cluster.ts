@@ -1,4 +1,4 @@
-/** Finds a cluster using only its store. */
+/** Reads the state of a cluster from its remote storage alone, without any of its nodes. */
 
 import { DecodeError, UsageError } from "../../../core/errors.ts";
 import type { LeaderEpoch, Offset, Uuid } from "../../../core/ids.ts";
@@ -34,7 +34,10 @@ export interface StoredCluster {
   readonly id: OffsetAndEpoch;
   /** The time of the most recent backup, in Unix milliseconds. Segment uploads are not considered. */
   readonly copiedMs: number;
-  /** The history of the cluster copy that last wrote to the store. Objects of other histories are ignored. */
+  /**
+   * The controller terms of the cluster that last wrote to the store. Objects from other terms are ignored, because
+   * another cluster with the same id wrote them.
+   */
   readonly history: History;
   readonly partitions: readonly RecoveredPartition[];
   /**
@@ -119,8 +122,8 @@ async function readSnapshot(store: ObjectStore, key: string) {
 }
 
 /**
- * Derives a history from the terms in the object names, for a store that has no recorded history. All objects belong to
- * the derived history.
+ * Collects the controller terms from the object names, for a store that has no recorded list of terms. With the
+ * resulting history, all objects are accepted.
  */
 function historyOfObjects(
   backups: readonly StoredObject[],
