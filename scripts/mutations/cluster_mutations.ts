@@ -297,10 +297,9 @@ const controller: readonly Mutation[] = [
   },
   {
     name: "controller: let a stopping leader leave the ISR before its heir is heard of",
-    nodes: "2",
-    exactly: ["power-cut", "restart"],
-    seconds: 40,
-    seeds: 60,
+    nodes: "2..3",
+    exactly: ["stop-at-power-cut"],
+    seconds: 30,
     in: "partitionChangeFor",
     find: "(id === stopping && !partition.isr.some(mayLead))",
     replace: "id === stopping",

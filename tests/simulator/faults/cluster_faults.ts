@@ -155,6 +155,21 @@ export class ClusterFaults {
     });
   }
 
+  /**
+   * A node loses power and returns before it is fenced, and another node stops cleanly in that moment. The stopping node
+   * may then hand its partitions to a node that has lost their last records.
+   */
+  stopAtPowerCut(node: SimNode, prng: Prng): void {
+    const others = this.#cluster.nodes.filter((each) => each !== node && each.state === "up");
+    if (others.length === 0) return;
+    this.#injector.onceTold("produced", 1, () => {
+      if (node.state !== "up" || !this.#cluster.mayEnd(node, "power")) return;
+      node.crash("power");
+      this.#injector.startLater(node, prng.pick([10, 100, 500]));
+      this.#injector.restart(prng.pick(others));
+    });
+  }
+
   /** All processes end within a moment, perhaps as soon as a client was told that its records are safe. */
   killAll(prng: Prng): void {
     const how = prng.pick(["process", "power"] as const);

@@ -119,6 +119,7 @@ export class FaultInjector {
     "wipe": (node, prng) => this.#ofClusters.wipe(node, prng),
     "leader-after-leader": (_, prng) => this.#ofClusters.leaderAfterLeader(prng),
     "relapse": (node, prng) => this.#ofClusters.relapse(node, prng),
+    "stop-at-power-cut": (node, prng) => this.#ofClusters.stopAtPowerCut(node, prng),
     "election-race": (_, prng) => this.#ofClusters.electionRace(prng),
     "restored-node": (node, prng) => this.#ofCopies.restoreNode(node, prng),
     "restored-cluster": (_, prng) => this.#ofCopies.restoreCluster(prng),

@@ -31,6 +31,7 @@ const ofClusters = {
   "election-race": 6000,
   "leader-after-leader": 5000,
   "relapse": 15_000,
+  "stop-at-power-cut": 8000,
   "rivals": 6000,
   "late-request": 8000,
   "lost-answer": 10_000,

@@ -87,6 +87,11 @@ export class MetadataCheck {
       "a leader epoch does not move back",
       () => `${key}: it was ${before?.leaderEpoch} and is ${leaderEpoch}`,
     );
+    this.#findings.require(
+      before?.partitionEpoch !== state.partitionEpoch - 1 || !isMovedEarly(before, state),
+      "a move ends only when its new replicas are in sync",
+      () => `${key}: ${JSON.stringify(before)} became ${JSON.stringify(state)}`,
+    );
   }
 
   #onLeader(host: string, key: string, leader: number): void {
@@ -116,4 +121,12 @@ export class MetadataCheck {
       }
     }
   }
+}
+
+/** Whether one change has ended a move and removed an old replica, although a new replica is not in sync. */
+function isMovedEarly(before: PartitionImage, after: PartitionImage): boolean {
+  const old = before.replicas.filter((id) => !before.addingReplicas.includes(id));
+  return after.addingReplicas.length === 0 && after.removingReplicas.length === 0 &&
+    old.some((id) => !after.replicas.includes(id)) &&
+    after.replicas.some((id) => !old.includes(id) && !after.isr.includes(id));
 }
